@@ -28,13 +28,14 @@ process_otherwise = {
   'network': {'depends': [debros, dht]},
   'hundred': process_soak + {'is_parallel': false, 'priority': -1},
   'homes': process_soak, 'shrink': process_soak, 'six': process_soak,
-  'capture_memory': process_soak, 'zones': process_soak,
+  'capture_memory': process_soak, 'cleaner': process_soak, 'zones': process_soak,
   'stuck': process_soak + {'depends': [debros, hanging_disk]},
 }
 # Those that need network or mount namespaces say what is missing and are skipped where
 # these are not allowed.
 foreach path : [
-  'faults/abandon', 'faults/client', 'faults/cluster', 'faults/copies', 'faults/read_lease',
+  'faults/abandon', 'faults/cleaner',
+  'faults/client', 'faults/cluster', 'faults/copies', 'faults/read_lease',
   'faults/disk_full', 'faults/doctor', 'faults/failover', 'faults/foreign_files', 'faults/full',
   'faults/hard_recovery', 'faults/health', 'faults/kill', 'faults/lost_system',
   'faults/numbers', 'faults/partition', 'faults/power_loss', 'faults/ranges',

@@ -23,6 +23,23 @@ bool dbr_fs_is_lock_text(debros_bytes content)
     return is_own;
 }
 
+int dbr_fs_open(struct dbr_fs *fs, struct dbr_file **out, const char *path,
+                unsigned flags)
+{
+    char folder[DBR_PATH_MAX];
+    int err = fs->ops->open(fs, out, path, flags);
+    if (err != DEBROS_ENOTFOUND || (flags & DBR_FS_CREATE) == 0) {
+        return err;
+    }
+    dbr_path_parent(folder, path);
+    if (strcmp(folder, DBR_VFS_TEMPORARY) != 0 && strcmp(folder, DBR_IMAGE_FOLDER) != 0) {
+        return err;
+    }
+    err = fs->ops->mkdir(fs, folder);
+    err = err == 0 ? fs->ops->sync_dir(fs, ".") : err;
+    return err == 0 ? fs->ops->open(fs, out, path, flags) : err;
+}
+
 int64_t dbr_fs_read(struct dbr_fs *fs, struct dbr_file *file, void *out, size_t len,
                     uint64_t offset)
 {
@@ -48,7 +65,7 @@ static int write_temporary(struct dbr_fs *fs, const char *path, debros_bytes con
 {
     DBR_FAILPOINT("files.fs.write_temporary");
     struct dbr_file *file = NULL;
-    int err = fs->ops->open(fs, &file, path, DBR_FS_CREATE);
+    int err = dbr_fs_open(fs, &file, path, DBR_FS_CREATE);
     if (err != 0) {
         return err;
     }

@@ -14,8 +14,10 @@
 #include "debros.h"
 
 /* In the data folder. */
-#define DBR_FS_LOCK_FILE "lock"
-#define DBR_DB_FOLDER    "db"
+#define DBR_FS_LOCK_FILE  "lock"
+#define DBR_DB_FOLDER     "db"
+#define DBR_IMAGE_FOLDER  "image"
+#define DBR_VFS_TEMPORARY "tmp" /* folder of files that live as long as a statement */
 
 #define DBR_FS_LOCK_TEXT 12 /* bytes; a process id with its line end is shorter */
 
@@ -102,6 +104,11 @@ size_t dbr_fs_local_max_files(void);
 /* Whether a node may have written this to the lock file, also before a power failure.
  * Other content belongs to the user, and stays. */
 bool dbr_fs_is_lock_text(debros_bytes content);
+
+/* ops->open(). tmp/ and image/ are mostly empty, so other programs remove them. For a new
+ * file, they are made again. */
+int dbr_fs_open(struct dbr_fs *fs, struct dbr_file **out, const char *path,
+                unsigned flags);
 
 /* ops->read(), and once more after EIO, because many errors of a disk pass. */
 int64_t dbr_fs_read(struct dbr_fs *fs, struct dbr_file *file, void *out, size_t len,

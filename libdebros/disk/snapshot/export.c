@@ -49,7 +49,7 @@ static int copy(struct dbr_snapshot_store *store, const char *path,
     struct dbr_fs *fs = store->fs;
     struct dbr_file *file = NULL;
     int err = dbr_vfs_has_room(store->config.vfs, piece->to - piece->from)
-                  ? fs->ops->open(fs, &file, path, DBR_FS_CREATE)
+                  ? dbr_fs_open(fs, &file, path, DBR_FS_CREATE)
                   : DEBROS_ENOSPC;
     if (err != 0) {
         return err;

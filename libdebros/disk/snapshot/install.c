@@ -435,7 +435,7 @@ int dbr_snapshot_install_forget_old(struct dbr_snapshot_store *store, uint64_t a
     if (err == 0 && partial.found) {
         err = dbr_snapshot_file_sweep_in(store->fs, is_in, partial.id);
     }
-    return err == 0
+    return err == 0 || err == DEBROS_ENOTFOUND
                ? 0
                : dbr_detail_set(detail, err, "%s/%s: old snapshots cannot be removed: %s",
                                 store->fs->root, DBR_IMAGE_FOLDER, debros_strerror(err));

@@ -132,7 +132,7 @@ static int sweep_folder(struct sweep *sweep, const char *folder)
 {
     sweep->folder = folder;
     int err = sweep->fs->ops->list(sweep->fs, folder, sweep_one, sweep);
-    return err == 0 ? sweep->err : err;
+    return err == 0 || err == DEBROS_ENOTFOUND ? sweep->err : err;
 }
 
 int dbr_snapshot_file_sweep(struct dbr_fs *fs,

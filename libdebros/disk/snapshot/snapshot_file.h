@@ -20,8 +20,7 @@
 /* Of store/checkpoint/checkpoint.h. A swap ends what it says. */
 #define DBR_CHECKPOINT_COPY "log/checkpoint"
 
-#define DBR_IMAGE_FOLDER "image"
-#define DBR_SWAP_PATH    DBR_IMAGE_FOLDER "/swap"
+#define DBR_SWAP_PATH DBR_IMAGE_FOLDER "/swap"
 
 void dbr_snapshot_file_out_path(char out[DBR_PATH_MAX], uint64_t take, size_t file);
 void dbr_snapshot_file_in_path(char out[DBR_PATH_MAX], const uint8_t *id);

@@ -20,7 +20,7 @@ int dbr_whole_file_open(struct dbr_whole_file *f, struct dbr_fs *fs, const char 
         .n_pages = n_pages,
         .n_window = (uint32_t)((sync_bytes + DBR_PAGE_SIZE - 1) / DBR_PAGE_SIZE)};
     dbr_path_format(f->path, "%s", path);
-    int err = fs->ops->open(fs, &f->file, path, DBR_FS_CREATE);
+    int err = dbr_fs_open(fs, &f->file, path, DBR_FS_CREATE);
     f->file = err == 0 ? f->file : NULL;
     return err;
 }

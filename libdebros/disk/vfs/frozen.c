@@ -377,7 +377,7 @@ static int open_saved(struct dbr_frozen *frozen)
     char path[DBR_PATH_MAX];
     dbr_path_format(path, DBR_VFS_TEMPORARY "/frozen-%" PRIu64,
                     atomic_fetch_add(&frozen->vfs->n_temporary, 1));
-    int err = fs->ops->open(fs, &frozen->saved, path, DBR_FS_CREATE);
+    int err = dbr_fs_open(fs, &frozen->saved, path, DBR_FS_CREATE);
     frozen->saved = err == 0 ? frozen->saved : NULL;
     return err == 0 ? fs->ops->remove(fs, path) : as_status(err);
 }

@@ -9,8 +9,6 @@
 #include "base/rng.h"
 #include "files/fs.h"
 
-#define DBR_VFS_TEMPORARY "tmp" /* folder of files that live as long as a statement */
-
 struct dbr_spill;
 struct dbr_vfs;
 

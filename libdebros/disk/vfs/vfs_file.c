@@ -366,7 +366,7 @@ static int open_path(struct vfs_file *file, const char *name, int flags)
     if ((flags & SQLITE_OPEN_READONLY) != 0) {
         how |= DBR_FS_READONLY;
     }
-    int err = fs->ops->open(fs, &file->file, name, how);
+    int err = dbr_fs_open(fs, &file->file, name, how);
     if (err == DEBROS_ENOTFOUND) {
         dbr_vfs_note_missing(file->side->vfs, name);
         return SQLITE_CANTOPEN;
@@ -392,8 +392,7 @@ static int create_temporary(struct vfs_file *file)
     for (int i = 0; err == DEBROS_EEXISTS && i < TEMPORARY_TRIES; i++) {
         dbr_path_format(file->path, DBR_VFS_TEMPORARY "/%" PRIu64,
                         atomic_fetch_add(&vfs->n_temporary, 1));
-        err =
-            fs->ops->open(fs, &file->file, file->path, DBR_FS_CREATE | DBR_FS_EXCLUSIVE);
+        err = dbr_fs_open(fs, &file->file, file->path, DBR_FS_CREATE | DBR_FS_EXCLUSIVE);
     }
     if (err == 0) {
         err = fs->ops->remove(fs, file->path);

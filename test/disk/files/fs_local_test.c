@@ -253,10 +253,28 @@ static void a_file_of_a_user_is_made_once(void **state)
     dbr_user_file_close(&file);
 }
 
+/* The others have data: a new one would hide that it is lost. */
+static void only_tmp_and_image_are_made_again(void **state)
+{
+    (void)state;
+    struct dbr_file *file = NULL;
+    assert_int_equal(dbr_fs_open(disk, &file, "tmp/1", 0), DEBROS_ENOTFOUND);
+    assert_int_equal(dbr_fs_open(disk, &file, "db/1", DBR_FS_CREATE), DEBROS_ENOTFOUND);
+    assert_int_equal(dbr_fs_open(disk, &file, "log/1", DBR_FS_CREATE), DEBROS_ENOTFOUND);
+    assert_lists(".", "");
+    assert_int_equal(dbr_fs_open(disk, &file, "tmp/1", DBR_FS_CREATE), 0);
+    disk->ops->close(disk, file);
+    assert_lists("tmp", "1");
+    put("image/swap", "note");
+    assert_holds("image/swap", "note");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_file_does_what_it_says, setup, teardown),
+        cmocka_unit_test_setup_teardown(only_tmp_and_image_are_made_again, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(one_lock_for_each_folder, setup, teardown),
         cmocka_unit_test_setup_teardown(a_store_lives_on_it, setup, teardown),
         cmocka_unit_test_setup_teardown(open_files_are_replaced_and_removed, setup,

@@ -84,7 +84,7 @@ static int look_at_file(struct dbr_snapshot_store *store, size_t i, bool is_last
     uint64_t want = receive->descriptor.files[i].size;
     uint64_t size = 0;
     file_path(receive, i, path);
-    int err = fs->ops->open(fs, &receive->file, path, DBR_FS_CREATE);
+    int err = dbr_fs_open(fs, &receive->file, path, DBR_FS_CREATE);
     if (err == 0) {
         err = fs->ops->size(fs, receive->file, &size);
     }
@@ -197,7 +197,7 @@ static int open_file(struct dbr_snapshot_store *store)
         return 0;
     }
     file_path(receive, receive->at, path);
-    return store->fs->ops->open(store->fs, &receive->file, path, DBR_FS_CREATE);
+    return dbr_fs_open(store->fs, &receive->file, path, DBR_FS_CREATE);
 }
 
 /* Bytes up to `end` are there; those of the last window are not durable. */

@@ -106,7 +106,7 @@ static int begin(struct dbr_upload *u, const struct dbr_query_job *job,
     if (err != 0) {
         return err;
     }
-    err = fs->ops->open(fs, &u->file, u->path, DBR_FS_CREATE);
+    err = dbr_fs_open(fs, &u->file, u->path, DBR_FS_CREATE);
     return err == 0 ? 0 : file_failed(u, err, detail);
 }
 

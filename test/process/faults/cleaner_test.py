@@ -1,0 +1,91 @@
+"""Another program removes folders of running members."""
+
+import os
+import shutil
+from pathlib import Path
+
+from nodes import NodesCase, eventually, main
+
+FILL = (
+    "INSERT INTO big WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n "
+    "LIMIT 25000) SELECT randomblob(1000) FROM n"
+)
+COUNT = "SELECT count(*) FROM big"
+
+
+class Case(NodesCase):
+    nodes = 3
+
+    def clean(self):
+        """image/ goes only if it is empty."""
+        for n in self.cluster.numbers():
+            for folder, _, _ in os.walk(self.cluster.dir(n), topdown=False):
+                if os.path.basename(folder) == "tmp":
+                    shutil.rmtree(folder, ignore_errors=True)
+                elif os.path.basename(folder) == "image" and not os.listdir(folder):
+                    os.rmdir(folder)
+
+    def must(self, *words):
+        self.clean()
+        done = self.cluster.run(1, *words, "--timeout", "60s")
+        self.assertEqual(done.returncode, 0, (words, done.stderr))
+
+    def has_rows(self, n, ns):
+        return self.cluster.cell(n, COUNT, "-n", ns, "--level", "none") == 25000
+
+    def assert_all_have(self, ns):
+        for n in self.cluster.numbers():
+            self.assertEqual(self.cluster.running(), [1, 2, 3], self.cluster.said(n))
+            eventually(self.has_rows, n, ns, timeout=60)
+
+
+class EmptyFolders(Case):
+    def test_nothing_needs_them(self):
+        file = os.path.join(self.folder, "backup.db")
+        self.must("query", "CREATE TABLE big(a)")
+        self.cluster.processes[3].stop()  # it will need a snapshot
+        self.must("query", FILL)
+        self.cluster.start(3)
+        self.clean()
+        self.assert_all_have("default")
+        self.must("query", "CREATE INDEX sorted ON big(a)")
+        self.must("query", "DROP INDEX sorted")
+        self.must("backup", file)
+        self.must("restore", file, "-n", "restored")
+        self.must("ns", "move", "restored")
+        self.assert_all_have("restored")
+        self.clean()
+        for path in Path(self.cluster.dir(2), "db").glob("default.db*"):
+            path.unlink()
+        self.must("query", "UPDATE big SET a = 1 WHERE rowid = 1")
+        eventually(Path(self.cluster.dir(2), "db", "default.db").exists, timeout=60)
+        self.assert_all_have("default")
+
+
+class ReplicaFolder(NodesCase):
+    def test_the_member_goes_on_and_says_what_to_do(self):
+        cluster = self.cluster
+        cluster.run(1, "ns", "create", "own", "--group", "new").check_returncode()
+        cluster.query(1, "CREATE TABLE t(a)", "-n", "own")
+
+        def count():
+            return cluster.cell(3, "SELECT count(*) FROM t", "-n", "own", "--level", "none")
+
+        def says(words):
+            cluster.query(1, "INSERT INTO t VALUES (1)", "-n", "own", "--timeout", "60s")
+            self.assertEqual(cluster.running(), [1, 2, 3], cluster.said(3))
+            return words in cluster.said(3)
+
+        eventually(lambda: list(Path(cluster.dir(3)).glob("groups/1-*/db/own.db")))
+        cluster.processes[3].stop()  # so that the rows are in the files
+        cluster.start(3)
+        (folder,) = Path(cluster.dir(3)).glob("groups/1-*")
+        shutil.rmtree(folder)
+        eventually(says, "was removed, cut or replaced", timeout=60)
+        eventually(lambda: count() == cluster.cell(1, "SELECT count(*) FROM t", "-n", "own"))
+        self.assertEqual(cluster.running(), [1, 2, 3], cluster.said(3))
+        self.assertIn("log/ were deleted", cluster.run(3, "health").stdout)
+
+
+if __name__ == "__main__":
+    main()
