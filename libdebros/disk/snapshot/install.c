@@ -224,7 +224,7 @@ static int end_swap(struct dbr_fs *fs, struct dbr_descriptor *d)
     if (err == 0) {
         err = dbr_snapshot_file_sweep_in(fs, is_in, d->id);
     }
-    return err == 0 ? fs->ops->sync_dir(fs, DBR_IMAGE_FOLDER) : err;
+    return err == 0 ? dbr_install_note_sync(fs) : err;
 }
 
 /* An empty copy takes its place. The power or the room can end before the next

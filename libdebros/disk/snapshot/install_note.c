@@ -46,13 +46,19 @@ int dbr_install_note_look(bool *exists, struct dbr_fs *fs, const char *path,
                                : dbr_fs_look(exists, fs, copy_of(copy, path), detail);
 }
 
+int dbr_install_note_sync(struct dbr_fs *fs)
+{
+    int err = fs->ops->sync_dir(fs, DBR_IMAGE_FOLDER);
+    return err == DEBROS_ENOTFOUND ? fs->ops->sync_dir(fs, ".") : err;
+}
+
 /* The copy comes last. So a start finds it by its index until both have the new name. */
 int dbr_install_note_begin(struct dbr_fs *fs, const char *path)
 {
     char copy[DBR_PATH_MAX];
     int err = fs->ops->rename(fs, path, DBR_SWAP_PATH);
     bool is_missing = err == DEBROS_ENOTFOUND;
-    err = err == 0 || is_missing ? fs->ops->sync_dir(fs, DBR_IMAGE_FOLDER) : err;
+    err = err == 0 || is_missing ? dbr_install_note_sync(fs) : err;
     err = err == 0 ? fs->ops->rename(fs, copy_of(copy, path), SWAP_COPY) : err;
     err = err == DEBROS_ENOTFOUND && !is_missing ? remove_any(fs, SWAP_COPY) : err;
     return err == 0 ? fs->ops->sync_dir(fs, COPY_FOLDER) : err;

@@ -19,5 +19,7 @@ int dbr_install_note_read(struct dbr_fs *fs, const char *path, struct dbr_descri
                           debros_detail *detail);
 /* That of the swap. */
 int dbr_install_note_remove(struct dbr_fs *fs);
+/* Syncs image/, or its removal by another program. */
+int dbr_install_note_sync(struct dbr_fs *fs);
 
 #endif

@@ -379,7 +379,7 @@ static int open_saved(struct dbr_frozen *frozen)
                     atomic_fetch_add(&frozen->vfs->n_temporary, 1));
     int err = dbr_fs_open(fs, &frozen->saved, path, DBR_FS_CREATE);
     frozen->saved = err == 0 ? frozen->saved : NULL;
-    return err == 0 ? fs->ops->remove(fs, path) : as_status(err);
+    return err == 0 ? dbr_fs_remove_if_there(fs, path) : as_status(err);
 }
 
 static int write_saved(struct dbr_frozen *frozen, const uint8_t data[DBR_PAGE_SIZE])

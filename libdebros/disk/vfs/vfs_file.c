@@ -395,7 +395,7 @@ static int create_temporary(struct vfs_file *file)
         err = dbr_fs_open(fs, &file->file, file->path, DBR_FS_CREATE | DBR_FS_EXCLUSIVE);
     }
     if (err == 0) {
-        err = fs->ops->remove(fs, file->path);
+        err = dbr_fs_remove_if_there(fs, file->path);
         if (err != 0) {
             fs->ops->close(fs, file->file);
         }

@@ -7,6 +7,7 @@
 #include "files/subfolder.h"
 #include "real_disk.h"
 #include "runtime/storage.h"
+#include "snapshot/install_note.h"
 
 static void count(void *data, const char *name)
 {
@@ -269,12 +270,27 @@ static void only_tmp_and_image_are_made_again(void **state)
     assert_holds("image/swap", "note");
 }
 
+static void the_note_of_a_snapshot_needs_no_image_folder(void **state)
+{
+    (void)state;
+    static const char note[] = DBR_IMAGE_FOLDER "/0000000000000007.img";
+    assert_int_equal(disk->ops->mkdir(disk, "log"), 0);
+    assert_int_equal(dbr_install_note_write(disk, note, dbr_bytes_str("note")), 0);
+    assert_int_equal(dbr_fs_remove_tree(disk, DBR_IMAGE_FOLDER), 0);
+    assert_int_equal(dbr_install_note_begin(disk, note), 0);
+    assert_lists("log", "swap");
+    assert_int_equal(dbr_install_note_remove(disk), 0);
+    assert_lists("log", "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_file_does_what_it_says, setup, teardown),
         cmocka_unit_test_setup_teardown(only_tmp_and_image_are_made_again, setup,
                                         teardown),
+        cmocka_unit_test_setup_teardown(the_note_of_a_snapshot_needs_no_image_folder,
+                                        setup, teardown),
         cmocka_unit_test_setup_teardown(one_lock_for_each_folder, setup, teardown),
         cmocka_unit_test_setup_teardown(a_store_lives_on_it, setup, teardown),
         cmocka_unit_test_setup_teardown(open_files_are_replaced_and_removed, setup,

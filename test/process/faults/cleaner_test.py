@@ -1,5 +1,6 @@
 """Another program removes folders of running members."""
 
+import contextlib
 import os
 import shutil
 from pathlib import Path
@@ -13,17 +14,17 @@ FILL = (
 COUNT = "SELECT count(*) FROM big"
 
 
-class Case(NodesCase):
-    nodes = 3
+class EmptyFolders(NodesCase):
+    env = staticmethod(lambda _: {"DEBROS_DATABASE_MAX_RETAINED_LOG": "1048576"})
 
     def clean(self):
-        """image/ goes only if it is empty."""
         for n in self.cluster.numbers():
             for folder, _, _ in os.walk(self.cluster.dir(n), topdown=False):
                 if os.path.basename(folder) == "tmp":
                     shutil.rmtree(folder, ignore_errors=True)
-                elif os.path.basename(folder) == "image" and not os.listdir(folder):
-                    os.rmdir(folder)
+                elif os.path.basename(folder) == "image":
+                    with contextlib.suppress(OSError):  # it is not empty
+                        os.rmdir(folder)
 
     def must(self, *words):
         self.clean()
@@ -38,15 +39,17 @@ class Case(NodesCase):
             self.assertEqual(self.cluster.running(), [1, 2, 3], self.cluster.said(n))
             eventually(self.has_rows, n, ns, timeout=60)
 
+    def installs_snapshot(self):
+        self.clean()
+        return "installed a snapshot" in self.cluster.said(3)
 
-class EmptyFolders(Case):
     def test_nothing_needs_them(self):
         file = os.path.join(self.folder, "backup.db")
         self.must("query", "CREATE TABLE big(a)")
-        self.cluster.processes[3].stop()  # it will need a snapshot
+        self.cluster.processes[3].stop()
         self.must("query", FILL)
-        self.cluster.start(3)
-        self.clean()
+        self.cluster.launch(3)
+        eventually(self.installs_snapshot, timeout=60)
         self.assert_all_have("default")
         self.must("query", "CREATE INDEX sorted ON big(a)")
         self.must("query", "DROP INDEX sorted")
@@ -85,6 +88,10 @@ class ReplicaFolder(NodesCase):
         eventually(lambda: count() == cluster.cell(1, "SELECT count(*) FROM t", "-n", "own"))
         self.assertEqual(cluster.running(), [1, 2, 3], cluster.said(3))
         self.assertIn("log/ were deleted", cluster.run(3, "health").stdout)
+        cluster.processes[3].stop()
+        shutil.rmtree(folder)
+        cluster.start(3)
+        eventually(lambda: list(Path(cluster.dir(3)).glob("groups/1-*/db/own.db")))
 
 
 if __name__ == "__main__":
