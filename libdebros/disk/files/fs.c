@@ -162,6 +162,11 @@ bool dbr_fs_is_missing(struct dbr_fs *fs, const char *path)
     return dbr_fs_find(fs, path) == DEBROS_ENOTFOUND;
 }
 
+bool dbr_fs_is_displaced(struct dbr_fs *fs)
+{
+    return fs->ops->is_displaced != NULL && fs->ops->is_displaced(fs);
+}
+
 int dbr_fs_remove_if_there(struct dbr_fs *fs, const char *path)
 {
     int err = dbr_fs_is_missing(fs, path) ? 0 : fs->ops->remove(fs, path);

@@ -84,6 +84,8 @@ struct dbr_fs_ops {
     int (*space)(struct dbr_fs *fs, const char *folder, struct dbr_fs_space *out);
     /* Whether the folder is known to be a mount, also of the same disk. Can be NULL. */
     bool (*is_mount)(struct dbr_fs *fs, const char *folder);
+    /* Call dbr_fs_is_displaced(), not this. Can be NULL. */
+    bool (*is_displaced)(struct dbr_fs *fs);
 };
 
 struct dbr_fs {
@@ -127,6 +129,9 @@ int dbr_fs_look(bool *exists, struct dbr_fs *fs, const char *path, debros_detail
 /* Both are false after an error. Ask the one whose "false" can do no harm. */
 bool dbr_fs_is_there(struct dbr_fs *fs, const char *path);
 bool dbr_fs_is_missing(struct dbr_fs *fs, const char *path);
+/* The open data folder was moved or covered, and another data folder has its name. The
+ * next start would use that one. */
+bool dbr_fs_is_displaced(struct dbr_fs *fs);
 /* 0: the file is gone, or was never there. */
 int dbr_fs_remove_if_there(struct dbr_fs *fs, const char *path);
 

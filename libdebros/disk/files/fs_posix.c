@@ -16,12 +16,14 @@
 #include "local.h"
 #include "lock.h"
 #include "path.h"
+#include "user_file.h"
 
 struct posix_fs {
     struct dbr_local_fs local;
     dev_t device;
     int root_fd;
-    int lock_fd; /* -1: not locked */
+    int lock_fd;                        /* -1: not locked */
+    char whole_root[DBR_USER_PATH_MAX]; /* absolute; "": it is not known */
 };
 
 struct dbr_file {
@@ -229,6 +231,20 @@ static int posix_find_file(struct dbr_fs *fs, struct dbr_file *file, const char 
                                                                       : DEBROS_ENOTFOUND;
 }
 
+static bool posix_is_displaced(struct dbr_fs *fs)
+{
+    const char *root = self(fs)->whole_root;
+    char db[DBR_USER_PATH_MAX];
+    struct stat named;
+    struct stat own;
+    if (stat(root, &named) != 0 || fstat(self(fs)->root_fd, &own) != 0 ||
+        (named.st_dev == own.st_dev && named.st_ino == own.st_ino)) {
+        return false;
+    }
+    return (size_t)dbr_path_join(db, sizeof(db), root, DBR_DB_FOLDER) < sizeof(db) &&
+           stat(db, &named) == 0;
+}
+
 static int posix_list(struct dbr_fs *fs, const char *path,
                       void (*entry)(void *data, const char *name), void *data)
 {
@@ -335,6 +351,7 @@ static const struct dbr_fs_ops posix_ops = {
     .hold = posix_hold,
     .space = posix_space,
     .is_mount = posix_is_mount,
+    .is_displaced = posix_is_displaced,
 };
 
 int dbr_fs_local_create(struct dbr_fs **out, const char *root, debros_detail *detail)
@@ -360,6 +377,9 @@ int dbr_fs_local_create(struct dbr_fs **out, const char *root, debros_detail *de
         .local.fs = {.ops = &posix_ops, .root = copy}, .root_fd = fd, .lock_fd = -1};
     struct stat st;
     fs->device = fstat(fd, &st) == 0 ? st.st_dev : 0;
+    if (dbr_user_file_absolute(fs->whole_root, root) != 0) {
+        fs->whole_root[0] = '\0';
+    }
     dbr_clofork_set(fd);
     *out = &fs->local.fs;
     return 0;

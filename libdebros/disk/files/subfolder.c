@@ -135,6 +135,11 @@ static int sub_space(struct dbr_fs *fs, const char *folder, struct dbr_fs_space 
     return parent(fs)->ops->space(parent(fs), inside(fs, full, folder), out);
 }
 
+static bool sub_is_displaced(struct dbr_fs *fs)
+{
+    return dbr_fs_is_displaced(parent(fs));
+}
+
 static int sub_lock(struct dbr_fs *fs)
 {
     (void)fs;
@@ -161,6 +166,7 @@ static const struct dbr_fs_ops ops = {
     .hold = sub_hold,
     .space = sub_space,
     .lock = sub_lock,
+    .is_displaced = sub_is_displaced,
 };
 
 int dbr_subfolder_init(struct dbr_subfolder *folder, struct dbr_fs *parent,

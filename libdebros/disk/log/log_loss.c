@@ -29,7 +29,8 @@ static bool has_vote(struct dbr_log *log)
     struct dbr_fs *fs = log->fs;
     uint64_t size = 0;
     bool is_cut = fs->ops->size(fs, log->votes.file, &size) == 0 && size < DBR_VOTE_BLOCK;
-    return !is_cut && is_at(fs, log->votes.file, DBR_LOG_VOTE_PATH);
+    return !is_cut && is_at(fs, log->votes.file, DBR_LOG_VOTE_PATH) &&
+           !dbr_fs_is_displaced(fs);
 }
 
 /* An older copy has zeros where the records end. True in doubt. */

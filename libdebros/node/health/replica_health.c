@@ -253,6 +253,25 @@ static bool may_see(const struct dbr_checks *v, const char *ns)
                              dbr_partition_parent(dbr_bytes_str(ns))) != 0;
 }
 
+void dbr_health_check_missing_file(struct dbr_checks *v)
+{
+    struct dbr_short_ids self = {.text = ""};
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    bool has_worse = false;
+    for (size_t i = 0; i < v->n; i++) {
+        has_worse = has_worse || strcmp(v->checks[i].name, "replica") == 0;
+    }
+    if (v->host->missing_file == NULL || has_worse) {
+        return;
+    }
+    dbr_short_ids_add(v, &self, dbr_peer_id_text(&v->core->self, id));
+    dbr_checks_add(v, "replica", "faults", 1, 0);
+    dbr_checks_judge(v, DEBROS_DEGRADED,
+                     "on this member, %s: %s was deleted, so it cannot start again: keep "
+                     "it running, and put the file back, or replace this member",
+                     self.text, v->host->missing_file);
+}
+
 /* Never unhealthy: the other namespaces work, so a proxy must not avoid this member. */
 void dbr_health_check_replica(struct dbr_checks *v)
 {
@@ -263,11 +282,17 @@ void dbr_health_check_replica(struct dbr_checks *v)
     struct dbr_short_ids self = {.text = ""};
     char id[DBR_PEER_ID_TEXT_SIZE];
     bool lacks_log = v->replica.disk->lacks_log;
-    if (n == 0 && what[0] == '\0' && !damage->has_fork && !lacks_log) {
+    if (n == 0 && what[0] == '\0' && !damage->has_fork && !lacks_log &&
+        !v->host->is_displaced) {
         check_damage_of_others(v);
         return;
     }
-    if (lacks_log && !damage->has_fork && v->replica.disk->lost_below != 0) {
+    if (v->host->is_displaced) {
+        what = "the data folder was moved, and another one has its name, so a start "
+               "would lose writes";
+        advice = "make backups while it runs; then stop it, move the other folder away, "
+                 "and put its own back";
+    } else if (lacks_log && !damage->has_fork && v->replica.disk->lost_below != 0) {
         what = "a segment in log/ was deleted or damaged, so it cannot start now";
         advice = "keep it running until it has made a snapshot; if that takes minutes, "
                  "make backups, and replace it";

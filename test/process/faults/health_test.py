@@ -199,6 +199,47 @@ class DeletedLog(FolderCase):
         self.assertEqual(cluster.cell(1, "SELECT count(*) FROM large"), 23)
 
 
+class NextStart(FolderCase):
+    def start(self, name: str) -> Cluster:
+        cluster = Cluster(os.path.join(self.folder, name), 1).start()
+        self.addCleanup(cluster.stop)
+        cluster.query(1, "CREATE TABLE t(a)")
+        return cluster
+
+    def says(self, cluster: Cluster, words: str) -> None:
+        wait_until(lambda: health(cluster, 1)["checks"].get("replica", {}).get("reason", ""),
+                   lambda reason: words in reason)
+
+    def test_a_missing_file_is_named(self) -> None:
+        cluster = self.start("files")
+        for name in ("identity.key", "cluster.json"):
+            file = pathlib.Path(cluster.dir(1), name)
+            away = file.rename(file.with_name("away"))
+            self.says(cluster, f"{name} was deleted")
+            cluster.query(1, "INSERT INTO t VALUES (1)")
+            away.rename(file)
+            wait_until(lambda: health(cluster, 1), is_well)
+
+    def test_a_copy_in_the_place_of_the_folder_stops_writes(self) -> None:
+        cluster = self.start("moved")
+        folder = pathlib.Path(cluster.dir(1))
+        copy = folder.with_name("copy")  # it has the same log/vote, and no other group
+        subprocess.run(["cp", "-al", folder, copy], check=False, timeout=60)
+        cluster.run(1, "ns", "create", "own", "--group", "new").check_returncode()
+        cluster.query(1, "CREATE TABLE t(a)", "-n", "own")
+        moved = folder.rename(folder.with_name("moved"))
+        copy.rename(folder)
+        self.says(cluster, "another one has its name")
+        for ns in ("default", "own"):
+            wait_until(lambda ns=ns: cluster.run(1, "query", "DELETE FROM t", "-n", ns).stderr,
+                       lambda said: "could lose the write" in said)
+        folder.rename(copy)
+        moved.rename(folder)
+        wait_until(lambda: health(cluster, 1), is_well)
+        for ns in ("default", "own"):
+            cluster.query(1, "INSERT INTO t VALUES (1)", "-n", ns)
+
+
 class WeakVoter(ClusterCase):
     """The others must say it too: an operator asks only one member."""
 
