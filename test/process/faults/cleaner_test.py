@@ -66,32 +66,35 @@ class EmptyFolders(NodesCase):
 
 
 class ReplicaFolder(NodesCase):
-    def test_the_member_goes_on_and_says_what_to_do(self):
+    def test_the_steps_of_the_manual_give_a_new_replica(self):
+        """The member stops by itself if it needs a snapshot first."""
         cluster = self.cluster
         cluster.run(1, "ns", "create", "own", "--group", "new").check_returncode()
         cluster.query(1, "CREATE TABLE t(a)", "-n", "own")
+        written = []
 
-        def count():
-            return cluster.cell(3, "SELECT count(*) FROM t", "-n", "own", "--level", "none")
+        def has_noticed():
+            written.append(cluster.query(1, "INSERT INTO t VALUES (1)", "-n", "own", *patience))
+            return "was removed, cut or replaced" in cluster.said(3)
 
-        def says(words):
-            cluster.query(1, "INSERT INTO t VALUES (1)", "-n", "own", "--timeout", "60s")
-            self.assertEqual(cluster.running(), [1, 2, 3], cluster.said(3))
-            return words in cluster.said(3)
+        def has_all_rows():
+            count = cluster.cell(3, "SELECT count(*) FROM t", "-n", "own", "--level", "none")
+            return files() and count == len(written)
 
-        eventually(lambda: list(Path(cluster.dir(3)).glob("groups/1-*/db/own.db")))
+        def files():
+            return list(Path(cluster.dir(3)).glob("groups/1-*/db/own.db"))
+
+        patience = ("--timeout", "60s")
+        eventually(files)
         cluster.processes[3].stop()  # so that the rows are in the files
         cluster.start(3)
         (folder,) = Path(cluster.dir(3)).glob("groups/1-*")
         shutil.rmtree(folder)
-        eventually(says, "was removed, cut or replaced", timeout=60)
-        eventually(lambda: count() == cluster.cell(1, "SELECT count(*) FROM t", "-n", "own"))
-        self.assertEqual(cluster.running(), [1, 2, 3], cluster.said(3))
-        self.assertIn("log/ were deleted", cluster.run(3, "health").stdout)
+        eventually(has_noticed, timeout=60)
         cluster.processes[3].stop()
         shutil.rmtree(folder)
         cluster.start(3)
-        eventually(lambda: list(Path(cluster.dir(3)).glob("groups/1-*/db/own.db")))
+        eventually(has_all_rows, timeout=60)
 
 
 if __name__ == "__main__":
