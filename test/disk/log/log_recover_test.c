@@ -258,7 +258,8 @@ static void a_missing_segment_is_an_error(void **state)
     struct sim_disk *copy = sim_disk_clone(disk, 1);
     assert_int_equal(fs->ops->remove(fs, "log/0000000000000002.seg"), 0);
     assert_int_equal(try_open(disk, &log, &detail), DEBROS_EIO);
-    assert_non_null(strstr(detail.text, "sim/log/0000000000000002.seg: is missing"));
+    assert_string_equal(detail.text, "sim/log/0000000000000002.seg: is missing: put it "
+                                     "back, or restore this node from the others");
     fs = sim_disk_fs(copy);
     assert_int_equal(fs->ops->remove(fs, "log/0000000000000001.seg"), 0);
     assert_int_equal(try_open(copy, &log, &detail), DEBROS_EIO);

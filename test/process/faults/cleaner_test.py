@@ -86,7 +86,7 @@ class ReplicaFolder(NodesCase):
 
         patience = ("--timeout", "60s")
         eventually(files)
-        cluster.processes[3].stop()  # so that the rows are in the files
+        cluster.processes[3].stop()  # so that the table is in the files
         cluster.start(3)
         (folder,) = Path(cluster.dir(3)).glob("groups/1-*")
         shutil.rmtree(folder)
