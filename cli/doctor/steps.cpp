@@ -153,7 +153,7 @@ class Plan
                 " --dry-run --replica " + std::to_string(folders[i].number);
             Step step{"compare", folders[i].member, stop_node};
             append(step, recovery(group, step.member, flags, ""));
-            append(step.command, " && ", start_node);
+            append(step.command, "; ", start_node); // also if the folder has no data
             step.note = "if this folder has the highest last_term, and then "
                         "last_index, repeat the line with --lose-data for --dry-run";
             steps_.push_back(step);

@@ -1,4 +1,4 @@
-#include "runtime/replicas/folders.h"
+#include "runtime/replicas/runs.h"
 #include "tls/tls.h"
 #include "world.h"
 
@@ -271,12 +271,15 @@ static int find_replicas(struct dbr_replica_folders *out, struct sim_world *w, i
 {
     struct sim_node *node = &w->nodes[i];
     debros_detail detail;
-    int err = dbr_replica_folders_find(out, sim_disk_fs(node->disk), &detail);
+    struct dbr_fs *fs = sim_disk_fs(node->disk);
+    int err = dbr_replica_folders_find(out, fs, &detail);
+    err = err != 0 ? err : dbr_replica_runs_begin(out, fs, NULL, &detail);
     if (err != 0 && err != DEBROS_ENOSPC && !node->is_doomed &&
         !sim_gives_up(w, i, detail.text)) {
         sim_fail(w, "node %d: %s", i, detail.text);
     }
     if (err != 0) {
+        dbr_replica_folders_finish(out);
         dbr_storage_close(&node->log, &node->store, &node->peer_cache);
     }
     return err;

@@ -35,9 +35,14 @@ int dbr_fs_open(struct dbr_fs *fs, struct dbr_file **out, const char *path,
     if (strcmp(folder, DBR_VFS_TEMPORARY) != 0 && strcmp(folder, DBR_IMAGE_FOLDER) != 0) {
         return err;
     }
-    err = fs->ops->mkdir(fs, folder);
-    err = err == 0 ? fs->ops->sync_dir(fs, ".") : err;
+    err = dbr_fs_make_again(fs, folder);
     return err == 0 ? fs->ops->open(fs, out, path, flags) : err;
+}
+
+int dbr_fs_make_again(struct dbr_fs *fs, const char *folder)
+{
+    int err = fs->ops->mkdir(fs, folder);
+    return err == 0 ? fs->ops->sync_dir(fs, ".") : err;
 }
 
 int64_t dbr_fs_read(struct dbr_fs *fs, struct dbr_file *file, void *out, size_t len,
@@ -160,6 +165,11 @@ bool dbr_fs_is_there(struct dbr_fs *fs, const char *path)
 bool dbr_fs_is_missing(struct dbr_fs *fs, const char *path)
 {
     return dbr_fs_find(fs, path) == DEBROS_ENOTFOUND;
+}
+
+bool dbr_fs_has_hard_link(struct dbr_fs *fs, const char *path)
+{
+    return fs->ops->has_hard_link != NULL && fs->ops->has_hard_link(fs, path);
 }
 
 bool dbr_fs_is_displaced(struct dbr_fs *fs)

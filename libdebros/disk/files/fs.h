@@ -86,6 +86,8 @@ struct dbr_fs_ops {
     bool (*is_mount)(struct dbr_fs *fs, const char *folder);
     /* Call dbr_fs_is_displaced(), not this. Can be NULL. */
     bool (*is_displaced)(struct dbr_fs *fs);
+    /* Call dbr_fs_has_hard_link(), not this. Can be NULL. */
+    bool (*has_hard_link)(struct dbr_fs *fs, const char *path);
 };
 
 struct dbr_fs {
@@ -111,6 +113,8 @@ bool dbr_fs_is_lock_text(debros_bytes content);
  * file, they are made again. */
 int dbr_fs_open(struct dbr_fs *fs, struct dbr_file **out, const char *path,
                 unsigned flags);
+/* Makes a folder again that another program has removed. Its name is then durable. */
+int dbr_fs_make_again(struct dbr_fs *fs, const char *folder);
 
 /* ops->read(), and once more after EIO, because many errors of a disk pass. */
 int64_t dbr_fs_read(struct dbr_fs *fs, struct dbr_file *file, void *out, size_t len,
@@ -132,6 +136,8 @@ bool dbr_fs_is_missing(struct dbr_fs *fs, const char *path);
 /* The open data folder was moved or covered, and another data folder has its name. The
  * next start would use that one. */
 bool dbr_fs_is_displaced(struct dbr_fs *fs);
+/* It is known to be a file with a second name. */
+bool dbr_fs_has_hard_link(struct dbr_fs *fs, const char *path);
 /* 0: the file is gone, or was never there. */
 int dbr_fs_remove_if_there(struct dbr_fs *fs, const char *path);
 
@@ -163,6 +169,10 @@ int dbr_fs_move(struct dbr_fs *fs, const char *from, const char *to);
  * made if it is missing, but not its parent. Nothing happens if `from` is missing. */
 int dbr_fs_set_aside(struct dbr_fs *fs, const char *from, const char *folder,
                      const char *name);
+
+/* Replaces a file that has a hard link by a durable copy, so that a write reaches only
+ * this name. Nobody may have it open by this name. ENOTFOUND: it has no such link. */
+int dbr_fs_unshare(struct dbr_fs *fs, const char *path);
 
 /* A file that is missing has 0 bytes. */
 int dbr_fs_size_of(struct dbr_fs *fs, const char *path, uint64_t *out);

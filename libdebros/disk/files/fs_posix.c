@@ -245,6 +245,13 @@ static bool posix_is_displaced(struct dbr_fs *fs)
            stat(db, &named) == 0;
 }
 
+static bool posix_has_hard_link(struct dbr_fs *fs, const char *path)
+{
+    struct stat st;
+    return fstatat(self(fs)->root_fd, path, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+           S_ISREG(st.st_mode) && st.st_nlink > 1;
+}
+
 static int posix_list(struct dbr_fs *fs, const char *path,
                       void (*entry)(void *data, const char *name), void *data)
 {
@@ -352,6 +359,7 @@ static const struct dbr_fs_ops posix_ops = {
     .space = posix_space,
     .is_mount = posix_is_mount,
     .is_displaced = posix_is_displaced,
+    .has_hard_link = posix_has_hard_link,
 };
 
 int dbr_fs_local_create(struct dbr_fs **out, const char *root, debros_detail *detail)

@@ -279,6 +279,22 @@ static int windows_find_file(struct dbr_fs *fs, struct dbr_file *file, const cha
 
 /* ---- Names ------------------------------------------------------------------------ */
 
+static bool windows_has_hard_link(struct dbr_fs *fs, const char *path)
+{
+    wchar_t full[DBR_USER_PATH_MAX];
+    HANDLE file = NULL;
+    BY_HANDLE_FILE_INFORMATION info;
+    if (locate(full, fs, path) != 0 ||
+        dbr_windows_open(&file, full, FILE_READ_ATTRIBUTES, OPEN_EXISTING,
+                         FILE_FLAG_OPEN_REPARSE_POINT) != 0) {
+        return false;
+    }
+    bool is_known = GetFileInformationByHandle(file, &info);
+    (void)CloseHandle(file);
+    return is_known && info.nNumberOfLinks > 1 &&
+           (info.dwFileAttributes & FILE_ATTRIBUTE_DIRECTORY) == 0;
+}
+
 static int windows_remove(struct dbr_fs *fs, const char *path)
 {
     wchar_t full[DBR_USER_PATH_MAX];
@@ -464,6 +480,7 @@ static const struct dbr_fs_ops windows_ops = {
     .lock = windows_lock,
     .hold = windows_hold,
     .space = windows_space,
+    .has_hard_link = windows_has_hard_link,
 };
 
 int dbr_fs_local_create(struct dbr_fs **out, const char *root, debros_detail *detail)

@@ -1,4 +1,4 @@
-/* A file gets another name, also on another disk. */
+/* A file gets another name, also on another disk, or bytes of its own. */
 #include "base/alloc.h"
 #include "files/atomic_file.h"
 
@@ -7,11 +7,13 @@
 /* A copy leaves twice the usual reserve of the other disk free: store/disk.h. */
 #define KEPT_SHARE 10U
 #define KEPT_MAX   (2U << 30U)
+#define SMALL_FILE 512U /* it is always copied */
 
 static bool fits(struct dbr_fs *fs, const char *folder, uint64_t size)
 {
     struct dbr_fs_space space;
-    if (fs->ops->space(fs, folder, &space) != 0 || space.total == 0) {
+    if (size <= SMALL_FILE || fs->ops->space(fs, folder, &space) != 0 ||
+        space.total == 0) {
         return true;
     }
     uint64_t kept = space.total / KEPT_SHARE;
@@ -70,6 +72,12 @@ int dbr_fs_move(struct dbr_fs *fs, const char *from, const char *to)
     err = copy_durably(fs, from, to);
     err = err == 0 ? fs->ops->remove(fs, from) : err;
     return err == 0 ? fs->ops->sync_dir(fs, folder) : err;
+}
+
+int dbr_fs_unshare(struct dbr_fs *fs, const char *path)
+{
+    return dbr_fs_has_hard_link(fs, path) ? copy_durably(fs, path, path)
+                                          : DEBROS_ENOTFOUND;
 }
 
 int dbr_fs_set_aside(struct dbr_fs *fs, const char *from, const char *folder,

@@ -140,6 +140,12 @@ static bool sub_is_displaced(struct dbr_fs *fs)
     return dbr_fs_is_displaced(parent(fs));
 }
 
+static bool sub_has_hard_link(struct dbr_fs *fs, const char *path)
+{
+    char full[FULL_MAX];
+    return dbr_fs_has_hard_link(parent(fs), inside(fs, full, path));
+}
+
 static int sub_lock(struct dbr_fs *fs)
 {
     (void)fs;
@@ -167,6 +173,7 @@ static const struct dbr_fs_ops ops = {
     .space = sub_space,
     .lock = sub_lock,
     .is_displaced = sub_is_displaced,
+    .has_hard_link = sub_has_hard_link,
 };
 
 int dbr_subfolder_init(struct dbr_subfolder *folder, struct dbr_fs *parent,

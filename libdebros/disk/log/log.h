@@ -51,6 +51,8 @@ struct dbr_log_loss {
 };
 /* Checks log/vote, the last segment, and a few older ones in turn. */
 struct dbr_log_loss dbr_log_look(struct dbr_log *log);
+/* The open log/vote has lost its name, maybe with its whole folder. False in doubt. */
+bool dbr_log_is_replaced(struct dbr_log *log);
 /* Bytes of all segments, and of the next one. */
 uint64_t dbr_log_size(const struct dbr_log *log);
 

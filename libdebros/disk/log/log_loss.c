@@ -33,6 +33,12 @@ static bool has_vote(struct dbr_log *log)
            !dbr_fs_is_displaced(fs);
 }
 
+bool dbr_log_is_replaced(struct dbr_log *log)
+{
+    return log->fs->ops->find_file(log->fs, log->votes.file, DBR_LOG_VOTE_PATH) ==
+           DEBROS_ENOTFOUND;
+}
+
 /* An older copy has zeros where the records end. True in doubt. */
 static bool has_end(struct dbr_fs *fs, struct dbr_file *file, size_t end)
 {

@@ -110,6 +110,10 @@ int dbr_log_spare_take(struct dbr_log *log, struct dbr_file **out, uint64_t *siz
         dbr_log_spare_drop(log); /* another program has deleted or replaced it */
     }
     int err = spare_open(log);
+    if (err == DEBROS_ENOTFOUND) { /* log/ was deleted, and dbr_log_look() tells that */
+        err = dbr_fs_make_again(log->fs, DBR_LOG_FOLDER);
+        err = err == 0 ? spare_open(log) : err;
+    }
     if (err == 0) {
         err = spare_fill(log, target);
     }

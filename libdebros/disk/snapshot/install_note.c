@@ -29,6 +29,9 @@ int dbr_install_note_write(struct dbr_fs *fs, const char *path, debros_bytes des
     dbr_buf_add(&bytes, descriptor.data, descriptor.len);
     dbr_buf_le32(&bytes, dbr_crc32c(0, descriptor.data, descriptor.len));
     int err = bytes.failed ? DEBROS_ENOMEM : dbr_fs_write_file(fs, path, descriptor);
+    if (err == 0 && dbr_fs_is_missing(fs, COPY_FOLDER)) { /* the log tells of its loss */
+        err = dbr_fs_make_again(fs, COPY_FOLDER);
+    }
     if (err == 0) {
         err =
             dbr_fs_write_file(fs, copy_of(copy, path), dbr_bytes(bytes.data, bytes.len));

@@ -8,6 +8,7 @@
 #include "base/detail.h"
 #include "db/namespace_file.h"
 #include "disk.h"
+#include "hard_links.h"
 #include "snapshot/export.h"
 #include "snapshot/snapshot_file.h"
 #include "vfs/vfs.h"
@@ -81,7 +82,10 @@ int dbr_folder_open_log(struct dbr_log **out, const struct dbr_store_config *con
     dbr_assert(config->segment_size >= 4096);
     struct dbr_log *log = NULL;
     size_t segment_size = dbr_disk_segment_size(config->fs, config->segment_size);
-    int err = dbr_log_open(&log, config->fs, segment_size, config->logger, detail);
+    int err = dbr_hard_links_end_all(config, detail);
+    if (err == 0) {
+        err = dbr_log_open(&log, config->fs, segment_size, config->logger, detail);
+    }
     if (err == 0 && dbr_disk_is_short(config, log)) {
         err = dbr_log_cut_unused(log, detail);
     }

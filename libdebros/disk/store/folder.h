@@ -12,8 +12,9 @@ extern const char *const dbr_folder_swept[3];
 /* Locks the folder until `fs` is destroyed, makes its subfolders and sweeps tmp/.
  * EBUSY: another process holds it. */
 int dbr_folder_prepare(struct dbr_fs *fs, debros_detail *detail);
-/* Opens the log with segments that fit the disk. If the disk is short of room, the log
- * gives back its empty end. The errors are those of dbr_log_open(). */
+/* Ends the hard links of the folder (hard_links.h), and opens the log with segments that
+ * fit the disk. If the disk is short of room, the log gives back its empty end. The
+ * errors are those of dbr_log_open(), or a shortage. */
 int dbr_folder_open_log(struct dbr_log **out, const struct dbr_store_config *config,
                         debros_detail *detail);
 /* Where, in the folder, the export `number` has its copy of a namespace. */

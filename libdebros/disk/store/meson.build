@@ -4,6 +4,7 @@ store_sources = files(
   'disk.c',
   'erase.c',
   'folder.c',
+  'hard_links.c',
   'history.c',
   'keep.c',
   'keep_ended.c',

@@ -14,6 +14,7 @@
 #include "pages/pages.h"
 #include "pages/proposals.h"
 #include "snapshot/send_pages.h"
+#include "store/hard_links.h"
 #include "store/internal.h"
 #include "store/keep_files.h"
 #include "store/write/hold.h"
@@ -709,6 +710,7 @@ int dbr_namespace_wake(struct dbr_store *store, struct dbr_namespace *ns,
         return 0;
     }
     dbr_mutex_lock(&store->opening);
+    dbr_hard_links_end(&store->config, ns->checks.checksums.database);
     (void)dbr_vfs_error(store->vfs, true);
     dbr_checks_set_met(NULL);
     int err = ns->checks.is_trusted ? wake_trusted(store, ns, detail)

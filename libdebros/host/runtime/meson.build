@@ -41,6 +41,7 @@ runtime_sources = files(
   'replicas/log_leap.c',
   'replicas/rejoin.c',
   'replicas/replicas.c',
+  'replicas/runs.c',
   'replicas/storage.c',
   'replicas/successor_log.c',
   'seal/cache.c',

@@ -23,6 +23,7 @@
 #include "runtime/node.h"
 #include "runtime/replicas/folders.h"
 #include "runtime/replicas/lease_mark.h"
+#include "runtime/replicas/runs.h"
 #include "runtime/replicas/log_leap.h"
 #include "runtime/replicas/rejoin.h"
 #include "runtime/replicas/replicas.h"
@@ -384,6 +385,9 @@ static int open_member(debros_node *node, debros_detail *detail)
     struct dbr_staged_list *stages = NULL;
     struct dbr_replica_folders folders;
     err = dbr_replica_folders_find(&folders, node->fs, detail);
+    if (err == 0) {
+        err = dbr_replica_runs_begin(&folders, node->fs, &node->logger, detail);
+    }
     err = err != 0 ? dbr_fs_local_explain(node->fs, err, detail) : 0;
     if (err == 0 && dbr_store_stages(&stages, node->store) != 0) {
         err = dbr_detail_set(detail, DEBROS_ENOMEM, "start: out of memory");
@@ -647,7 +651,12 @@ void dbr_start_close_store(debros_node *node)
 {
     dbr_local_reads_open(&node->local_reads, 0);
     dbr_host_replicas_close(node); /* first: they use the pools of group 0 */
+    bool is_open = node->log != NULL;
+    bool is_replaced = is_open && dbr_log_is_replaced(node->log);
     dbr_storage_close(&node->log, &node->store, &node->peer_cache);
+    if (is_open) {
+        dbr_replica_runs_count(node->fs, 0, 0, is_replaced);
+    }
     dbr_fs_local_destroy(node->fs);
     node->fs = NULL;
 }

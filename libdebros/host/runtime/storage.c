@@ -9,8 +9,10 @@
 #include "files/user_file.h"
 #include "runtime/cluster_file.h"
 #include "runtime/replicas/rejoin.h"
+#include "runtime/replicas/runs.h"
 #include "store/checkpoint/checkpoint.h"
 #include "store/folder.h"
+#include "store/hard_links.h"
 
 #define SYSTEM_FILE DBR_DB_FOLDER "/_system.db"
 #define SPARE_FILE  DBR_LOG_FOLDER "/spare"
@@ -101,7 +103,8 @@ static int check_folder(struct dbr_fs *fs, debros_detail *detail)
                     (err == 0 && dbr_bytes_is_zero(dbr_bytes(votes.data, votes.len)));
     dbr_buf_finish(&votes);
     if (!is_empty) {
-        return 0; /* the log tells an error */
+        /* The log tells an error of this file. */
+        return dbr_replica_runs_check(fs, detail);
     }
     debros_detail why;
     err = dbr_cluster_file_read(&file, fs, &why);
@@ -118,12 +121,17 @@ static int check_folder(struct dbr_fs *fs, debros_detail *detail)
     bool is_own = false;
     err = dbr_fs_look(&is_own, fs, DBR_REJOIN_FILE, detail);
     err = err != 0 || is_own ? err : dbr_fs_look(&is_own, fs, SYSTEM_FILE, detail);
-    return err != 0 || is_own ? err : refuse_foreign_files(fs, detail);
+    err = err != 0 || is_own ? err : refuse_foreign_files(fs, detail);
+    if (err == 0) { /* a failed join can have left its count */
+        dbr_replica_runs_forget(fs, 0, 0);
+    }
+    return err;
 }
 
 static int open_peer_cache(struct dbr_peer_cache_db *peer_cache,
                            const struct dbr_store_config *config, debros_detail *detail)
 {
+    dbr_hard_links_end(config, DBR_PEER_CACHE_DB_FILE);
     int err = dbr_peer_cache_db_open(peer_cache, config->fs, config->logger);
     return err == 0 ? 0 : dbr_detail_set(detail, err, "%s", peer_cache->detail.text);
 }

@@ -1,7 +1,5 @@
 #include "core/group_part.h"
 
-#include <inttypes.h>
-
 #include "base/check.h"
 #include "client/client.h"
 #include "command/command.h"
@@ -294,7 +292,6 @@ static void handed_over(struct dbr_core *core, const struct dbr_group *group,
     }
 }
 
-/* A group that fails ends the node, because all of them have the same disk and memory. */
 static void rare_event_of_other(struct dbr_core *core, const struct dbr_group *group,
                                 const struct dbr_group_event *event, dbr_time now)
 {
@@ -303,8 +300,7 @@ static void rare_event_of_other(struct dbr_core *core, const struct dbr_group *g
     } else if (event->type == DBR_GROUP_TRANSFERRED) {
         handed_over(core, group, now);
     } else if (event->type == DBR_GROUP_FAILED) {
-        dbr_core_fatal(core, event->status, "group %" PRIu32 ": %s", dbr_group_id(group),
-                       event->detail);
+        dbr_replicas_fail(core, dbr_group_server(group), event->status, event->detail);
     }
 }
 

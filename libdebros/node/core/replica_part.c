@@ -96,9 +96,13 @@ static struct dbr_replica_job *take_job(struct dbr_replica *replica)
     if (creation != NULL) {
         return creation;
     }
-    return dbr_replica_job_create(info->state == DBR_REPLICA_STARTING ? DBR_REPLICA_OPEN
-                                                                      : DBR_REPLICA_STOP,
-                                  info->group, info->number);
+    struct dbr_replica_job *job = dbr_replica_job_create(
+        info->state == DBR_REPLICA_STARTING ? DBR_REPLICA_OPEN : DBR_REPLICA_STOP,
+        info->group, info->number);
+    if (job != NULL) {
+        job->needs_deleted_log = replica->failure != 0;
+    }
+    return job;
 }
 
 /* Answers can change the list, so this ends one group at a time. False: there is none. */
@@ -200,7 +204,9 @@ static void failed(struct dbr_core *core, struct dbr_replica *replica,
         replica->info.state = DBR_REPLICA_DELETING;
         return;
     }
-    if (job->status == DEBROS_EIO && job->type == DBR_REPLICA_OPEN) {
+    if (job->needs_deleted_log) {
+        dbr_core_fatal(core, replica->failure, "%s", replica->why.text);
+    } else if (job->status == DEBROS_EIO && job->type == DBR_REPLICA_OPEN) {
         dbr_core_fatal_for(core, job->status, debros_detail_reason(&job->detail),
                            "%s. Only groups/%" PRIu32 "-%" PRIu64
                            " is affected: keep the rest of the folder",

@@ -48,6 +48,7 @@ struct dbr_replica_job {
     uint64_t system_index; /* of group 0 */
     int64_t wall_ms;
     uint64_t random;
+    bool needs_deleted_log; /* STOP: ESTATE, and no mark, unless its log was deleted */
     struct dbr_arena arena;
     /* out */
     int status; /* a shortage: nothing is open, and the same job may be given again */

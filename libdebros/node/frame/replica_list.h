@@ -11,6 +11,8 @@ struct dbr_replica {
     struct dbr_replica_info info;
     struct dbr_replica_job *creation; /* its CREATE, while that waits; else NULL */
     dbr_time retry_at;                /* of a job that has failed; 0: none has */
+    int failure;                      /* see dbr_replicas_fail(); 0: none */
+    debros_detail why;                /* of `failure` */
 };
 
 struct dbr_replicas {

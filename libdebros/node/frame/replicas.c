@@ -1,11 +1,14 @@
 #include "frame/replicas.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 #include "access/access.h"
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/detail.h"
 #include "frame/bootstrap.h"
+#include "frame/effects.h"
 #include "frame/frame.h"
 #include "frame/replica_list.h"
 #include "frame/wake.h"
@@ -164,4 +167,22 @@ void dbr_replicas_delete(struct dbr_core *core, uint64_t number, dbr_time now)
 {
     (void)now;
     advance(core, number, DBR_REPLICA_DELETING);
+}
+
+void dbr_replicas_fail(struct dbr_core *core, uint64_t number, int status,
+                       const char *why)
+{
+    struct dbr_replica *replica = dbr_replicas_find(core, number);
+    dbr_assert(replica != NULL);
+    (void)dbr_detail_set(&replica->why, status, "group %" PRIu32 ": %s",
+                         replica->info.group, why);
+    if (replica->info.state != DBR_REPLICA_RUNNING || core->is_stopping ||
+        (status != DEBROS_EIO && status != DEBROS_ENOTFOUND)) {
+        dbr_core_fatal(core, status, "%s", replica->why.text);
+        return;
+    }
+    dbr_log(core->config.logger, DEBROS_LOG_ERROR, "groups",
+            "replica %" PRIu64 " cannot go on: %s", number, replica->why.text);
+    replica->failure = status; /* the host looks for the log */
+    advance(core, number, DBR_REPLICA_STOPPING);
 }

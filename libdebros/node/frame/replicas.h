@@ -85,5 +85,9 @@ int dbr_replicas_inherit(struct dbr_core *core, uint32_t group, uint64_t number,
  * next pump: the requests of this node in it are DONE with ECANCELED. */
 void dbr_replicas_stop(struct dbr_core *core, uint64_t number, dbr_time now);
 void dbr_replicas_delete(struct dbr_core *core, uint64_t number, dbr_time now);
+/* Its group cannot go on. That ends the node, because all replicas have the same disk and
+ * memory. But if another program has deleted its log, only this replica stops. */
+void dbr_replicas_fail(struct dbr_core *core, uint64_t number, int status,
+                       const char *why);
 
 #endif

@@ -283,6 +283,25 @@ static void the_note_of_a_snapshot_needs_no_image_folder(void **state)
     assert_lists("log", "");
 }
 
+static void a_file_with_a_hard_link_gets_bytes_of_its_own(void **state)
+{
+    (void)state;
+    uv_fs_t request;
+    put("a", "same");
+    assert_int_equal(disk->ops->mkdir(disk, "d/e"), 0);
+    assert_int_equal(uv_fs_link(NULL, &request, in_root("a"), in_root("d/b"), NULL), 0);
+    uv_fs_req_cleanup(&request);
+    assert_int_equal(dbr_fs_unshare(disk, "d"), DEBROS_ENOTFOUND);
+    assert_int_equal(dbr_fs_unshare(disk, "none"), DEBROS_ENOTFOUND);
+    assert_int_equal(dbr_fs_unshare(disk, "d/b"), 0);
+    assert_int_equal(dbr_fs_unshare(disk, "a"), DEBROS_ENOTFOUND);
+    struct dbr_file *file = must_open("d/b", 0);
+    assert_int_equal(disk->ops->write(disk, file, "n", 1, 0), 0);
+    disk->ops->close(disk, file);
+    assert_holds("a", "same");
+    assert_holds("d/b", "name");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -290,6 +309,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(only_tmp_and_image_are_made_again, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(the_note_of_a_snapshot_needs_no_image_folder,
+                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(a_file_with_a_hard_link_gets_bytes_of_its_own,
                                         setup, teardown),
         cmocka_unit_test_setup_teardown(one_lock_for_each_folder, setup, teardown),
         cmocka_unit_test_setup_teardown(a_store_lives_on_it, setup, teardown),

@@ -3,7 +3,7 @@
 
 #include "base/bytes.h"
 #include "log/vote.h"
-#include "runtime/replicas/folders.h"
+#include "runtime/replicas/runs.h"
 #include "sim_disk.h"
 #include "test.h"
 
@@ -44,6 +44,7 @@ static enum dbr_replica_state restart(uint64_t *made)
     sim_disk_crash(disk);
     sim_disk_revive(disk);
     assert_int_equal(dbr_replica_folders_find(&folders, sim_disk_fs(disk), NULL), 0);
+    assert_int_equal(dbr_replica_runs_begin(&folders, sim_disk_fs(disk), NULL, NULL), 0);
     assert_true(folders.n <= 1);
     enum dbr_replica_state state =
         folders.n > 0 ? folders.items[0].state : DBR_REPLICA_NONE;
@@ -144,6 +145,7 @@ static void files_that_are_missing_never_start_an_empty_replica(void **state)
     assert_int_equal(run(DBR_REPLICA_CREATE), 0);
     assert_int_equal(dbr_fs_remove_tree(fs, PATH "/log"), 0);
     assert_int_equal(dbr_fs_remove_tree(fs, DBR_MADE_FILE), 0);
+    assert_int_equal(dbr_fs_remove_tree(fs, "log/runs-41"), 0); /* else it only stops */
     assert_int_equal(restart(&made), DBR_REPLICA_STARTING);
     assert_int_equal(made, 41);
     assert_int_equal(run(DBR_REPLICA_OPEN), DEBROS_EIO);
@@ -181,6 +183,77 @@ static void a_number_stays_used_without_the_folder_groups(void **state)
     assert_int_equal(dbr_replica_folders_find(&folders, fs, NULL), 0);
     assert_int_equal(folders.made, 41);
     dbr_replica_folders_finish(&folders);
+    sim_disk_destroy(disk);
+}
+
+static void create_beside_group_0(uint64_t seed)
+{
+    disk = sim_disk_create(seed);
+    struct dbr_fs *fs = sim_disk_fs(disk);
+    assert_int_equal(dbr_fs_make_again(fs, "log"), 0);
+    assert_int_equal(dbr_fs_make_again(fs, "db"), 0);
+    assert_int_equal(run(DBR_REPLICA_CREATE), 0);
+}
+
+static void no_failure_in_a_count_makes_a_replica_old(void **state)
+{
+    uint64_t made = 0;
+    (void)state;
+    for (uint64_t seed = 0; seed < 64; seed++) {
+        create_beside_group_0(seed);
+        if (seed % 2 == 0) {
+            sim_disk_crash_after(disk, seed / 4);
+        } else {
+            sim_disk_fail_after(disk, seed / 4,
+                                seed % 4 == 1 ? DEBROS_ENOSPC : DEBROS_EIO);
+        }
+        dbr_replica_runs_count(sim_disk_fs(disk), 7, 41, false);
+        sim_disk_fail_after(disk, UINT64_MAX, 0);
+        assert_int_equal(restart(&made), DBR_REPLICA_STARTING);
+        assert_int_equal(restart(&made), DBR_REPLICA_STARTING);
+        sim_disk_destroy(disk);
+    }
+}
+
+static void only_an_older_count_stops_a_replica(void **state)
+{
+    static const struct {
+        const char *line; /* NULL: the file is missing */
+        bool is_old;
+    } cases[] = {
+        {NULL, true}, {"1\n", true}, {"2\n", false}, {"3\n", false}, {"?", false}};
+    uint64_t made = 0;
+    (void)state;
+    for (size_t i = 0; i < DBR_COUNT(cases); i++) {
+        create_beside_group_0(i);
+        struct dbr_fs *fs = sim_disk_fs(disk);
+        assert_int_equal(restart(&made), DBR_REPLICA_STARTING);
+        assert_int_equal(dbr_fs_remove_tree(fs, PATH "/log/runs"), 0);
+        if (cases[i].line != NULL) {
+            debros_bytes line = dbr_bytes_str(cases[i].line);
+            assert_int_equal(dbr_fs_write_file(fs, PATH "/log/runs", line), 0);
+        }
+        dbr_replica_runs_count(fs, 7, 41, false); /* a stop must not hide it */
+        assert_int_equal(restart(&made),
+                         cases[i].is_old ? DBR_REPLICA_STOPPED : DBR_REPLICA_STARTING);
+        assert_int_equal(has(PATH ".stopped"), cases[i].is_old);
+        assert_true(has(PATH "/db/_system.db") && has("log/runs-41"));
+        assert_int_equal(run(DBR_REPLICA_DELETE), 0);
+        assert_false(has("log/runs-41"));
+        sim_disk_destroy(disk);
+    }
+}
+
+static void a_log_that_was_replaced_is_old_at_the_next_start(void **state)
+{
+    uint64_t made = 0;
+    (void)state;
+    create_beside_group_0(1);
+    dbr_replica_runs_count(sim_disk_fs(disk), 7, 41, true);
+    assert_int_equal(restart(&made), DBR_REPLICA_STOPPED);
+    assert_int_equal(dbr_replica_runs_check(sim_disk_fs(disk), NULL), 0);
+    dbr_replica_runs_count(sim_disk_fs(disk), 0, 0, true);
+    assert_int_equal(dbr_replica_runs_check(sim_disk_fs(disk), NULL), DEBROS_EIO);
     sim_disk_destroy(disk);
 }
 
@@ -377,6 +450,9 @@ int main(void)
         cmocka_unit_test(a_deleted_replica_stays_away_after_a_power_failure),
         cmocka_unit_test(a_failed_flush_does_not_blame_made),
         cmocka_unit_test(a_number_stays_used_without_the_folder_groups),
+        cmocka_unit_test(no_failure_in_a_count_makes_a_replica_old),
+        cmocka_unit_test(only_an_older_count_stops_a_replica),
+        cmocka_unit_test(a_log_that_was_replaced_is_old_at_the_next_start),
         cmocka_unit_test(a_fork_outlives_its_replica),
         cmocka_unit_test(only_last_copies_outlive_their_replica),
         cmocka_unit_test(a_replica_whose_log_differs_is_kept),

@@ -1,6 +1,8 @@
 /* Members with several replicas. */
 #include "groups.h"
 
+#include "files/subfolder.h"
+#include "group/news.h"
 #include "runtime/replicas/folders.h"
 #include "sample.h"
 
@@ -112,6 +114,31 @@ static void a_deleted_replica_is_replaced_by_a_snapshot(void **state)
     groups_pass(&f, 300);
     assert_int_equal(groups_rows(&f, 2, 1), 101);
     assert_int_equal(dbr_group_stats(groups_at(&f, 2, 1))->snapshots_received, 1);
+}
+
+static void a_failed_replica_ends_the_node_unless_its_log_was_deleted(void **state)
+{
+    (void)state;
+    groups_up(&f, 1);
+    for (int i = 1; i <= 2; i++) {
+        struct sim_node *node = &f.world.nodes[i];
+        uint64_t incarnation = node->incarnation;
+        if (i == 2) {
+            assert_int_equal(dbr_fs_remove_tree(sim_disk_fs(node->disk), "groups/1-12"),
+                             0);
+        }
+        dbr_group_fail(groups_at(&f, i, 1), DEBROS_EIO, "a file cannot be read");
+        (void)dbr_group_sql(groups_at(&f, i, 1)); /* wakes it */
+        sim_drain(&f.world, i);
+        groups_pass(&f, 4000);
+        assert_int_equal(node->incarnation == incarnation, i == 2);
+        assert_int_equal(dbr_replicas_state(core_of(i), 10 + i),
+                         i == 2 ? DBR_REPLICA_STOPPED : DBR_REPLICA_RUNNING);
+        insert(1, 1);
+    }
+    assert_int_equal(groups_rows(&f, 1, 1), 2);
+    restart(2);
+    assert_int_equal(dbr_replicas_state(core_of(2), 12), DBR_REPLICA_STOPPED);
 }
 
 #define FILL                                                                             \
@@ -285,6 +312,7 @@ int main(void)
         TEST(each_group_has_its_own_data_also_after_a_power_failure),
         TEST_SOAK(TEST(a_log_that_hangs_delays_no_other_group)),
         TEST(a_deleted_replica_is_replaced_by_a_snapshot),
+        TEST(a_failed_replica_ends_the_node_unless_its_log_was_deleted),
         TEST(a_large_change_is_staged_and_a_snapshot_skips_it),
         TEST(a_leader_that_leaves_goes_last_and_only_for_a_successor),
         TEST(a_stopped_replica_stays_stopped_and_keeps_its_folder),

@@ -148,7 +148,7 @@ class PermissionDenied(FolderCase):
             with self.subTest(path=path):
                 if path.endswith("operator.key"):
                     done = run("status", "--node", self.dir, inside=self.user)
-                elif "/network.db" in path or path.endswith("/sums"):  # caches: a warning
+                elif "/network.db" in path or path.endswith(("/sums", "/runs")):  # a warning
                     node = Process("node", "--data-dir", self.dir, inside=self.user).wait_ready()
                     self.assertEqual(node.stop(), 0)
                     self.denied("".join(node.stderr), path)

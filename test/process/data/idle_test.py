@@ -4,18 +4,10 @@ import contextlib
 import os
 import sqlite3
 
-from harness import FolderCase, Process, run, soak
-from nodes import Nodes, eventually, main
+from harness import FolderCase, run, soak
+from nodes import PoorNodes, eventually, main
 
-FILES = 200
 PARTITIONS = 128
-
-
-class PoorNodes(Nodes):
-    def launch(self, n: int, *more: str) -> None:
-        own = ("--data-dir", self.dir(n), "--listen", self.listen(n))
-        inside = ("prlimit", f"--nofile={FILES}:{FILES}")
-        self.processes[n] = Process("node", *own, *more, inside=inside)
 
 
 @soak

@@ -3,9 +3,11 @@
 import contextlib
 import os
 import shutil
+import signal
 from pathlib import Path
 
-from nodes import NodesCase, eventually, main
+from harness import FolderCase, run
+from nodes import Nodes, NodesCase, eventually, main
 
 FILL = (
     "INSERT INTO big WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n "
@@ -65,36 +67,68 @@ class EmptyFolders(NodesCase):
         self.assert_all_have("default")
 
 
-class ReplicaFolder(NodesCase):
-    def test_the_steps_of_the_manual_give_a_new_replica(self):
-        """The member stops by itself if it needs a snapshot first."""
-        cluster = self.cluster
-        cluster.run(1, "ns", "create", "own", "--group", "new").check_returncode()
-        cluster.query(1, "CREATE TABLE t(a)", "-n", "own")
-        written = []
+class DeletedFolder(FolderCase):
+    """The member 3 loses a folder, and then needs a new segment, or a snapshot."""
 
-        def has_noticed():
-            written.append(cluster.query(1, "INSERT INTO t VALUES (1)", "-n", "own", *patience))
-            return "was removed, cut or replaced" in cluster.said(3)
+    def begin(self):
+        folder = os.path.join(self.folder, "cluster")
+        self.cluster = Nodes(folder, env=EmptyFolders.env)
+        self.addCleanup(shutil.rmtree, folder)
+        self.addCleanup(self.cluster.stop)
+        self.cluster.create()
+        self.cluster.run(1, "ns", "create", "own", "--group", "new").check_returncode()
+        for ns in ("own", "default"):
+            self.cluster.query(1, "CREATE TABLE big(a)", "-n", ns, "--timeout", "60s")
+            eventually(self.has_rows, ns, 0)
+        self.cluster.processes[3].stop()  # so that the table is in the files
+        self.cluster.start(3)
 
-        def has_all_rows():
-            count = cluster.cell(3, "SELECT count(*) FROM t", "-n", "own", "--level", "none")
-            return files() and count == len(written)
+    def has_rows(self, ns, n):
+        if 3 not in self.cluster.running():
+            raise RuntimeError(self.cluster.said(3))
+        return self.cluster.cell(3, COUNT, "-n", ns, "--level", "none") == n
 
-        def files():
-            return list(Path(cluster.dir(3)).glob("groups/1-*/db/own.db"))
-
-        patience = ("--timeout", "60s")
-        eventually(files)
-        cluster.processes[3].stop()  # so that the table is in the files
-        cluster.start(3)
-        (folder,) = Path(cluster.dir(3)).glob("groups/1-*")
+    def lose(self, pattern, ns, *, is_behind):
+        self.begin()
+        (folder,) = Path(self.cluster.dir(3)).glob(pattern)
+        self.cluster.signal(signal.SIGSTOP, 3)
         shutil.rmtree(folder)
-        eventually(has_noticed, timeout=60)
-        cluster.processes[3].stop()
-        shutil.rmtree(folder)
-        cluster.start(3)
-        eventually(has_all_rows, timeout=60)
+        if not is_behind:
+            self.cluster.signal(signal.SIGCONT, 3)
+        for _ in range(50):
+            self.cluster.query(1, FILL.replace("25000", "2000"), "-n", ns, "--timeout", "60s")
+        self.cluster.signal(signal.SIGCONT, 3)
+        eventually(self.has_rows, ns, 100000)
+
+    def lose_replica(self, *, is_behind):
+        def has_new_replica():
+            folders = set(Path(self.cluster.dir(3)).glob("groups/1-*[0-9]/log/vote"))
+            return folders and self.cluster.run(3, "health").returncode == 0
+
+        self.lose("groups/1-*", "own", is_behind=is_behind)
+        self.cluster.processes[3].stop()
+        self.cluster.start(3)
+        eventually(has_new_replica)
+        eventually(self.has_rows, "own", 100000)
+
+    def lose_log(self, *, is_behind):
+        self.lose("log", "default", is_behind=is_behind)
+        eventually(lambda: self.cluster.run(3, "health").returncode != 0)
+        self.cluster.stop()
+        done = run("node", "--data-dir", self.cluster.dir(3))
+        self.assertIn("has lost its votes", done.stderr)
+
+    def test_a_replica_that_follows(self):
+        self.lose_replica(is_behind=False)
+
+    def test_a_replica_that_is_behind(self):
+        self.lose_replica(is_behind=True)
+
+    def test_the_log_of_a_member_that_follows(self):
+        self.lose_log(is_behind=False)
+
+    def test_the_log_of_a_member_that_is_behind(self):
+        self.lose_log(is_behind=True)
 
 
 if __name__ == "__main__":

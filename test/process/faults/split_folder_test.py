@@ -148,8 +148,8 @@ class AbsentGroups(Absent):
         disk = link.resolve()
         self.must("ns", "create", "shop", "--group", "new")
         self.must("query", "-n", "shop", "CREATE TABLE t AS SELECT 'kept' b")
+        disk.rename(disk.with_name("away"))  # the stop must not take the replica for deleted
         self.cluster.processes[1].stop()
-        disk.rename(disk.with_name("away"))
         self.assert_start_is_refused()
         disk.with_name("away").rename(disk)
         self.assert_starts_with_rows()

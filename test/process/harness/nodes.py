@@ -129,6 +129,16 @@ class Nodes(Members):
             self.wait_applied(n, goal, timeout)
 
 
+class PoorNodes(Nodes):
+    """They may have few open files."""
+    files = 200
+
+    def launch(self, n: int, *more: str) -> None:
+        own = ("--data-dir", self.dir(n), "--listen", self.listen(n))
+        inside = ("prlimit", f"--nofile={self.files}:{self.files}")
+        self.processes[n] = Process("node", *own, *more, inside=inside)
+
+
 class Load:
     """load.c, `writers` of them for each node that it talks to first."""
     first = 0  # no writer is used twice: what one of them sent may come late

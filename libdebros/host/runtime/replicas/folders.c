@@ -109,15 +109,14 @@ uint64_t dbr_replica_line_parse(debros_bytes content)
     return text == line + content.len - 1 && *text == '\n' ? number : 0;
 }
 
-static int write_line(struct dbr_fs *fs, const char *path, uint64_t number)
+int dbr_replica_line_write(struct dbr_fs *fs, const char *path, uint64_t number)
 {
     char line[LINE_SIZE];
     (void)snprintf(line, sizeof(line), "%" PRIu64 "\n", number);
     return dbr_fs_write_file(fs, path, dbr_bytes_str(line));
 }
 
-/* EIO also if it is damaged. */
-static int read_made(struct dbr_fs *fs, const char *path, uint64_t *out)
+int dbr_replica_line_read(uint64_t *out, struct dbr_fs *fs, const char *path)
 {
     struct dbr_buf line = {0};
     *out = 0;
@@ -136,20 +135,21 @@ static int read_made(struct dbr_fs *fs, const char *path, uint64_t *out)
 static uint64_t read_copy_of_made(struct dbr_fs *fs)
 {
     uint64_t made = 0;
-    (void)read_made(fs, MADE_COPY, &made);
+    (void)dbr_replica_line_read(&made, fs, MADE_COPY);
     return made;
 }
 
 /* The caller has flushed groups/. */
 static int raise_made(struct dbr_fs *fs, uint64_t *made, uint64_t number)
 {
-    int err = read_made(fs, DBR_MADE_FILE, made);
+    int err = dbr_replica_line_read(made, fs, DBR_MADE_FILE);
     if (err == 0 && *made < number) {
         *made = number;
-        err = write_line(fs, DBR_MADE_FILE, number);
+        err = dbr_replica_line_write(fs, DBR_MADE_FILE, number);
     }
     if (err == 0 && read_copy_of_made(fs) < *made) {
-        (void)write_line(fs, MADE_COPY, *made); /* a full disk must not stop a start */
+        /* A full disk must not stop a start. */
+        (void)dbr_replica_line_write(fs, MADE_COPY, *made);
     }
     return err;
 }
@@ -222,8 +222,9 @@ int dbr_recovery_request_set(struct dbr_fs *fs,
     if (err != 0) {
         return err;
     }
-    return request->wall_ms > 0 ? write_line(fs, path, (uint64_t)request->wall_ms)
-                                : set_mark(fs, path, "");
+    return request->wall_ms > 0
+               ? dbr_replica_line_write(fs, path, (uint64_t)request->wall_ms)
+               : set_mark(fs, path, "");
 }
 
 int dbr_recovery_requests_clear(struct dbr_fs *fs, uint32_t group)

@@ -10,7 +10,8 @@
  *   7.empty       the same, for a successor without data
  *   made          the highest number of a replica that was ever whole here, as a line
  *
- * The folder can be lost or old as a whole. So log/ has a copy of `made`.
+ * The folder can be lost or old as a whole. So log/ has a copy of `made`, and of
+ * the counts of runs.h.
  *
  * Only a mark lets a folder be deleted: a file that is missing never does. The caller
  * holds the lock of the data folder. */
@@ -48,6 +49,10 @@ bool dbr_replica_folders_parse(struct dbr_replica_info *out, const char *name);
 bool dbr_recovery_request_parse(struct dbr_recovery_request *out, const char *name);
 /* Reads the content of `made`, or of a request. 0: it is no line with a number. */
 uint64_t dbr_replica_line_parse(debros_bytes content);
+/* A file with such a line. `out` is 0 if it is missing, and after an error. EIO also if
+ * it is damaged. */
+int dbr_replica_line_read(uint64_t *out, struct dbr_fs *fs, const char *path);
+int dbr_replica_line_write(struct dbr_fs *fs, const char *path, uint64_t number);
 
 /* Both are durable. A group has one request; with `group` 0, all are removed. */
 int dbr_recovery_request_set(struct dbr_fs *fs,

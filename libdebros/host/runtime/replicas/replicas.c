@@ -6,6 +6,7 @@
 #include "frame/groups.h"
 #include "group/status.h"
 #include "runtime/node.h"
+#include "runtime/replicas/runs.h"
 #include "sql/route/moving.h"
 #include "sql/sql.h"
 #include "store/usage.h"
@@ -197,6 +198,17 @@ void dbr_host_replicas_hand_over(debros_node *node)
     dbr_worker_add(workers->worker[DBR_JOB_REPLICA], &jobs);
 }
 
+static void close_storage(debros_node *node, struct dbr_other_replica *other)
+{
+    const struct dbr_replica_workers *replica = &other->workers;
+    bool is_replaced = replica->number != 0 && dbr_log_is_replaced(replica->log);
+    dbr_replica_storage_close(&other->storage);
+    if (replica->number != 0) {
+        dbr_replica_runs_count(node->fs, atomic_load(&replica->group), replica->number,
+                               is_replaced);
+    }
+}
+
 void dbr_host_replicas_close(debros_node *node)
 {
     struct dbr_workers *workers = &node->workers;
@@ -204,7 +216,7 @@ void dbr_host_replicas_close(debros_node *node)
     dbr_replica_job_destroy(workers->folder.job);
     workers->folder.job = NULL;
     for (size_t i = 0; i < n; i++) {
-        dbr_replica_storage_close(&workers->others[i]->storage);
+        close_storage(node, workers->others[i]);
         dbr_gauges_finish(&workers->others[i]->gauges);
         dbr_free(workers->others[i]);
     }

@@ -6,10 +6,13 @@
 #include "base/reader.h"
 #include "db/namespace_file.h"
 #include "runtime/replicas/folders.h"
+#include "runtime/replicas/runs.h"
 #include "runtime/replicas/successor_log.h"
 #include "store/checkpoint/checkpoint.h"
 #include "store/folder.h"
 #include "store/keep_files.h"
+
+#define VOTE_FILE DBR_LOG_FOLDER "/vote"
 
 struct work {
     struct dbr_replica_storage *storage;
@@ -153,8 +156,10 @@ static int open_all(struct work *w)
 {
     struct dbr_replica_storage *storage = w->storage;
     debros_detail *detail = &w->job->detail;
+    bool lacks_vote = dbr_fs_is_missing(w->config.fs, VOTE_FILE);
     int err = open_log(w);
-    if (err == 0 && dbr_log_state(storage->log)->term == 0) {
+    if (err == 0 ? dbr_log_state(storage->log)->term == 0
+                 : err == DEBROS_EIO && lacks_vote) {
         err = dbr_detail_set(detail, DEBROS_EIO,
                              "%s has lost its log: move this folder away, and the member "
                              "gets a new replica",
@@ -182,8 +187,29 @@ static int start(struct work *w)
     err = err != 0 ? err : open_all(w);
     if (err != 0) {
         dbr_replica_storage_close(w->storage);
+    } else if (w->job->type == DBR_REPLICA_CREATE) {
+        dbr_replica_runs_count(w->data_dir, w->job->group, w->job->number, false);
+        const struct dbr_successor *heir = &w->job->successor;
+        if (heir->from_group != 0) {
+            dbr_replica_runs_forget(w->data_dir, heir->from_group, heir->from_number);
+        }
     }
     return err;
+}
+
+static int stop(const struct work *w)
+{
+    char vote[DBR_PATH_MAX];
+    dbr_path_format(vote, "%s/" VOTE_FILE, w->path);
+    if (w->job->needs_deleted_log) {
+        if (!dbr_fs_is_missing(w->data_dir, vote) ||
+            dbr_folder_check_disk(w->data_dir, DBR_GROUPS_FOLDER, DBR_MADE_FILE, NULL) !=
+                0) {
+            return DEBROS_ESTATE;
+        }
+        dbr_replica_runs_count(w->data_dir, w->job->group, w->job->number, true);
+    }
+    return explain(w, dbr_replica_folder_stop(w->data_dir, w->path), "stopped");
 }
 
 static int delete_folder(const struct work *w)
@@ -191,6 +217,7 @@ static int delete_folder(const struct work *w)
     char kept[DBR_PATH_MAX];
     int err = dbr_replica_folder_delete(w->data_dir, w->path);
     if (err == 0) {
+        dbr_replica_runs_forget(w->data_dir, w->job->group, w->job->number);
         dbr_keep_tell_ended(w->data_dir, w->path, w->config.logger);
     }
     dbr_path_format(kept, "%s" DBR_REPLICA_DAMAGED, w->path);
@@ -218,8 +245,5 @@ void dbr_replica_storage_run(struct dbr_replica_storage *storage,
         return;
     }
     dbr_replica_storage_close(storage);
-    job->status =
-        job->type == DBR_REPLICA_STOP
-            ? explain(&w, dbr_replica_folder_stop(w.data_dir, w.path), "stopped")
-            : delete_folder(&w);
+    job->status = job->type == DBR_REPLICA_STOP ? stop(&w) : delete_folder(&w);
 }
