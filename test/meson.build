@@ -48,14 +48,17 @@ endif
 of_clusters = ['core', 'directory', 'discovery', 'group', 'membership', 'messaging', 'requests', 'sql']
 large_clusters = {
   'core': ['handles'],
-  'directory': ['copies', 'leaps', 'lives', 'members', 'move_damage', 'move_recovery', 'moves',
-                'old_copies', 'placer', 'recovery', 'removals', 'returns', 'successors', 'zones'],
-  'discovery': ['discovery'],
-  'group': ['archive', 'disk', 'repair', 'resync', 'voters'],
-  'membership': ['learner', 'tenants', 'wall_clocks'],
-  'messaging': ['pubsub_link'],
-  'requests': ['merge', 'ns_requests', 'partitions', 'refused_changes'],
-  'sql': ['damaged', 'lane', 'late_copies', 'lease', 'lease_times', 'moving', 'refill', 'trials']}
+  'directory': ['behind', 'copies', 'file_marks', 'forwarders', 'leaps', 'lives', 'members',
+                'move_damage', 'move_recovery', 'moves', 'old_copies', 'own_replicas', 'placer',
+                'recovery', 'removals', 'reports', 'returns', 'reused_names', 'successors',
+                'verdicts', 'zones'],
+  'discovery': ['discovery', 'mdns_link'],
+  'group': ['archive', 'disk', 'divergence', 'repair', 'resync', 'sqlite_builds', 'voters'],
+  'membership': ['lagging', 'learner', 'old_image', 'reach', 'tenants', 'wall_clocks'],
+  'messaging': ['pubsub_link', 'pubsub_rights'],
+  'requests': ['merge', 'metrics', 'ns_requests', 'partitions', 'refused_changes'],
+  'sql': ['authorize', 'damaged', 'deadlines', 'expiry', 'horizon', 'kv_history', 'lane',
+          'late_copies', 'lease', 'lease_times', 'moving', 'refill', 'stream_writes', 'trials']}
 foreach folder : test_folders
   suite = folder.split('/')[-1]
   test_programs = {}

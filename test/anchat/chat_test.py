@@ -10,6 +10,7 @@ from terminal import ChatCase
 
 class Commands(ChatCase):
 
+    @soak
     def test_rooms_have_history_and_unread_counts(self):
         ann, ben = self.enter("ann", "ben")
         ann.type("/create dev", "dev>")

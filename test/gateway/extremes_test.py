@@ -16,7 +16,7 @@ from typing import Any
 
 import extremes
 from extremes import Case
-from harness import Node, NodeCase, debros
+from harness import Node, NodeCase, debros, soak
 
 PART = os.environ.get("WALK_PART")
 SIZE = int(os.environ.get("WALK_BYTES", "15000000" if PART else "400000"))
@@ -159,6 +159,7 @@ class Extremes(NodeCase):
         for case in chosen(list(extremes.products(SIZE))):
             self.walk(case)
 
+    @soak
     def test_loops_of_sqlite_stop(self) -> None:
         """Each change has found its place. Without it, these would run for minutes."""
         if not PRIVATE_SQLITE.exists():

@@ -10,7 +10,7 @@ import warnings
 import debros
 from debros import _large, dbapi
 from lease_test import ADD, READ, Counter
-from package_test import setUpModule  # noqa: F401  the same node
+from package_test import setUpModule, soak  # noqa: F401  the same node
 
 # About 17 MiB, in two columns with one name.
 ROWS = 70_000
@@ -43,6 +43,7 @@ class Large(Counter):
         self.assert_reads(self.connect(), 0)
         self.assert_reads(self.connect(autocommit=False, isolation_level="READ COMMITTED"), 0)
 
+    @soak
     def test_a_result_has_the_state_of_its_transaction(self):
         connection = self.connect(autocommit=False)
         connection.execute("SELECT 1")
@@ -104,6 +105,7 @@ class Large(Counter):
         self.assertEqual(len(connection.execute("SELECT * FROM late").fetchall()), 2000)
         connection.rollback()
 
+    @soak
     def test_a_union_keeps_its_integers(self):
         connection = self.connect(autocommit=False)
         connection.execute("CREATE TEMP TABLE t(r REAL, i INTEGER)")

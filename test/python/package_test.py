@@ -28,6 +28,7 @@ import weakref
 import debros
 import debros.dbapi
 
+soak = unittest.skipIf("DEBROS_BRIEF" in os.environ, "scripts/soak runs it")
 with_pandas = unittest.skipUnless("DEBROS_PANDAS" in os.environ, "scripts/soak runs it")
 with_fork = unittest.skipIf(os.name == "nt", "Windows has no fork()")
 with_signals = unittest.skipIf(os.name == "nt", "Windows cannot send signals")

@@ -11,7 +11,7 @@ import unittest
 
 import debros
 import package_test
-from package_test import setUpModule  # noqa: F401  the same node
+from package_test import setUpModule, soak  # noqa: F401  the same node
 
 
 def write(target: debros.Namespace, key: str, *_: int) -> None:
@@ -125,6 +125,7 @@ class Lives(unittest.TestCase):
         self.assertGreater(step.left, 0)
         self.assertGreater(n, 3)
 
+    @soak
     def test_no_row_goes_into_the_next_namespace(self):
         plain = self.path + ".sqlite"
         with contextlib.closing(sqlite3.connect(plain)) as file, file:

@@ -1,11 +1,13 @@
 """scripts/build follows options and packages. Nothing that did not run counts as passed."""
 
 import json
+import os
 import sys
 import unittest
 
 from project import ProjectCase
 
+soak = unittest.skipIf("DEBROS_BRIEF" in os.environ, "scripts/soak runs it")
 PROJECT = """project('small')
 if dependency('extra', method: 'pkg-config', required: false).found()
   subdir('test/extra')
@@ -24,6 +26,7 @@ class Build(ProjectCase):
         self.env["PKG_CONFIG_LIBDIR"] = str(self.root / "packages")
         self.assertIn("werror is false", self.call("scripts/build"))
 
+    @soak
     def test_a_new_option_counts_and_stays(self) -> None:
         strict = ("scripts/build", "build", "-Dwerror=true")
         self.assertIn("werror is true", self.call(*strict))
@@ -34,6 +37,7 @@ class Build(ProjectCase):
         self.call("meson", "configure", "build", "-Dwerror=false")
         self.assertIn("werror is true", self.call(*strict))
 
+    @soak
     def test_a_setup_that_was_killed_begins_again(self) -> None:
         # Meson writes coredata.dat, build.ninja, build.dat and cmd_line.txt, in this order.
         build = self.root / "build"
@@ -48,6 +52,7 @@ class Build(ProjectCase):
             said = self.call("scripts/build", "build", "-Dwerror=true")
             self.assertIn("werror is true", said)
 
+    @soak
     def test_a_suite_comes_and_goes_with_its_package(self) -> None:
         check = (sys.executable, "scripts/test-suites.py", "build")
         self.assertIn("lacks these suites: extra.", self.call(*check, code=1))

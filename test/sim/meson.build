@@ -2,14 +2,14 @@
 sim_test = executable('sim_test', 'sim_test.c', 'minimize.c', dependencies: dep_sim)
 # Mixed faults over three and five nodes, and over seven, of which two have no place in the
 # raft group. scripts/soak runs many more, and some of them twice, to the same end.
-foreach part : [['three', '3', '10', 'once'], ['five', '5', '4', 'large'], ['seven', '7', '2', 'large']]
+foreach part : [['three', '3', '10', 'once'], ['five', '5', '4', 'large'], ['seven', '7', '2', 'soak']]
   test('sim-' + part[0], sim_test, suite: ['sim', part[3]], timeout: 300, priority: 1,
     args: ['--nodes', part[1], '--first', '1', '--count', part[2]])
 endforeach
 # Five voters and a standby. scripts/soak runs more, and seven voters.
 test('sim-voters', sim_test, suite: ['sim', 'large'], timeout: 300,
   args: ['--voters', '5', '--nodes', '6', '--first', '1', '--count', '1'])
-test('sim-late-copies', sim_test, suite: ['sim', 'large'], timeout: 300,
+test('sim-late-copies', sim_test, suite: ['sim', 'soak'], timeout: 300,
   args: ['--nodes', '3', '--horizon', '10', '--nemesis', 'isolate', '--count', '8'])
 test('sim-calm', sim_test, suite: ['sim', 'large'], timeout: 300,
   args: ['--calm', '--nodes', '3', '--nemesis', 'isolate', '--first', '27', '--count', '2'])
@@ -29,8 +29,9 @@ if get_option('b_sanitize') == 'none'
   endforeach
   test('sim-known-full-disk', sim_test, suite: 'sim', timeout: 60, args: ['--nodes', '3',
     '--fault-ms', '20000', '--nemesis', 'full-disk', '--work', 'register', '--seed', '1023'])
-  # Every kind of faults, and every load. scripts/soak runs all 4 * 16 pairs.
-  test('sim-matrix', sim_test, suite: 'sim', timeout: 300, args: ['--matrix', '--diagonal', '--count', '1'])
+  # Every kind of faults, and every load. The stages `matrix` run all 4 * 16 pairs.
+  test('sim-matrix', sim_test, suite: ['sim', 'soak'], timeout: 300,
+    args: ['--matrix', '--diagonal', '--count', '1'])
 endif
 test('sim-bare-library-fails', sim_test, suite: ['sim', 'once'], timeout: 600,
   args: ['--bare', '--nodes', '3', '--count', '200'])
@@ -57,7 +58,7 @@ test('sim-repair-many', ranges_sim, suite: ['sim', 'soak'], timeout: 900, args: 
 # A bad disk. `disks_sim SEED 1 verbose` replays one run.
 disks_sim = executable('disks_sim', 'disks_sim.c', 'disks_end.c', 'disks_faults.c', 'disks_load.c',
   dependencies: dep_sim)
-test('sim-disks', disks_sim, suite: 'sim', timeout: 300, args: ['1', few == '1' ? '4' : '8'])
+test('sim-disks', disks_sim, suite: ['sim', 'large'], timeout: 300, args: ['1', few == '1' ? '4' : '8'])
 test('sim-disks-needed', disks_sim, suite: ['sim', 'once'], timeout: 300, args: ['100028', '3'])
 test('sim-disks-clock', disks_sim, suite: ['sim', 'once'], timeout: 300, args: ['300074', '1'])
 foreach first : ['1', '501', '1001', '1501', '100000', '300000']
@@ -92,7 +93,7 @@ if with_cli
     dependencies: [dep_sim, cli_deps, dep_iconv, dep_cli.partial_dependency(includes: true, compile_args: true)])
   test('sim-archive', archive_sim, suite: 'sim', timeout: 300, args: ['--ms', '6000', '--lean', '1'])
   # One of two connections of the archiver ends, and has no stream to a group with its slots.
-  test('sim-archive-seed-1002', archive_sim, suite: 'sim', timeout: 300,
+  test('sim-archive-seed-1002', archive_sim, suite: ['sim', 'soak'], timeout: 300,
     args: ['--nodes', '5', '--first', '1002', '--ms', '30000'])
   foreach nodes : ['1', '3', '5']
     test('sim-archive-' + nodes, archive_sim, suite: ['sim', 'soak'], timeout: 1800,
@@ -107,7 +108,7 @@ watches_sim = executable('watches_sim', 'watches_sim.c', 'trial_locks.c', depend
 test('sim-watches', watches_sim, suite: ['sim', 'once'], timeout: 120,
   args: ['--single', '1', '--lean', '1', '--first', '6', '--count', '2', '--ms', '8000'])
 # A member that goes through its log after a start lacks earlier changes.
-test('sim-watches-seed-52', watches_sim, suite: ['sim', 'once'], timeout: 120,
+test('sim-watches-seed-52', watches_sim, suite: ['sim', 'large'], timeout: 120,
   args: ['--single', '1', '--lean', '1', '--first', '52', '--ms', '10000'])
 foreach single : ['0', '1']
   test('sim-watches-' + single, watches_sim, suite: ['sim', 'soak'], timeout: 1800,
@@ -160,7 +161,7 @@ endforeach
 operator_sim = executable('operator_sim', 'operator_sim.c', 'operator_commands.c', 'operator_doctor.c', 'operator_judge.c',
   'operator_disks.c', dependencies: dep_sim)
 test('sim-operator-ended-group', operator_sim, suite: ['sim', 'large'], timeout: 300, args: ['--first', '239'])
-test('sim-operator', operator_sim, suite: 'sim', timeout: 300, args: ['--first', '3', '--count', few])
+test('sim-operator', operator_sim, suite: ['sim', 'once'], timeout: 300, args: ['--first', '3', '--count', few])
 foreach first : ['1', '251', '501', '751', '1001', '1251', '1501', '1751']
   test('sim-operator-from-' + first, operator_sim, suite: ['sim', 'soak'], timeout: 1800,
     args: ['--first', first, '--count', seeds['250']])
@@ -190,7 +191,7 @@ foreach part : [['no-leader', '0', '7', '10'], ['restarts', '1', '12', '10'], ['
 endforeach
 # Topic messages under churn. `topics_sim --nodes N --first S` replays one run.
 topics_sim = executable('topics_sim', 'topics_sim.c', 'questions.c', dependencies: dep_sim)
-test('sim-topics', topics_sim, suite: 'sim', timeout: 120, args: ['--nodes', '5', '--count', few])
+test('sim-topics', topics_sim, suite: ['sim', 'once'], timeout: 120, args: ['--nodes', '5', '--count', few])
 if with_quic
   # All addresses are those of QUIC, and datagrams are lost, repeated and reordered.
   test('sim-quic', sim_test, suite: ['sim', 'once'], timeout: 300, args: ['--quic', '--nodes', '3', '--count', '3'])
@@ -210,8 +211,8 @@ test('sim-lines-faults', sim_test, suite: ['sim', 'soak'], timeout: 1800,
   args: ['--nodes', '3', '--slow', '--count', seeds['100']])
 # Members behind routers. `homes_sim SEED` replays one run.
 homes_sim = executable('homes_sim', 'homes_sim.c', 'questions.c', dependencies: dep_sim)
-test('sim-homes', homes_sim, suite: ['sim', 'once'], timeout: 120)
-test('sim-homes-faults', sim_test, suite: 'sim', timeout: 120,
+test('sim-homes', homes_sim, suite: ['sim', 'large'], timeout: 120)
+test('sim-homes-faults', sim_test, suite: ['sim', 'large'], timeout: 120,
   args: ['--nodes', '3', '--public', '1', '--first', '2', '--count', few])
 test('sim-homes-topics', topics_sim, suite: ['sim', 'large'], timeout: 120,
   args: ['--nodes', '4', '--public', '2', '--ms', '8000'])
@@ -231,7 +232,7 @@ test('sim-tree-changes', tree_sim, suite: ['sim', 'large'], timeout: 120,
 test('sim-tree-sparse', tree_sim, suite: ['sim', 'once'], timeout: 120, args: ['--sparse', '1', '--sends', '350'])
 # Each loss must have its gap, without a further message.
 gaps_sim = executable('gaps_sim', 'gaps_sim.c', 'tree_net.c', dependencies: dep_sim)
-test('sim-gaps', gaps_sim, suite: ['sim', 'once'], timeout: 120, args: ['--count', '15'])
+test('sim-gaps', gaps_sim, suite: ['sim', 'large'], timeout: 120, args: ['--count', '15'])
 # A client subscribes to its pattern again during a failure.
 test('sim-gaps-again', gaps_sim, suite: ['sim', 'once'], timeout: 120, args: ['--first', '628'])
 if get_option('failpoints')

@@ -4,9 +4,9 @@
     lint.py clang-format|clang-tidy|ruff|shellcheck ROOT BUILD [FILE]...
 
 BUILD is a build folder in which the library is built. With FILEs, only these are read.
-With DEBROS_BRIEF, clang-tidy runs without its static analyzer, and checks the text of a macro
-only beside its own header. It does not read files again that have passed, unless they, their
-includes, their flags or its settings have changed.
+With DEBROS_BRIEF, clang-tidy runs without the checks that follow each path, such as its static
+analyzer, and checks the text of a macro only beside its own header. It does not read files
+again that have passed, unless they, their includes, their flags or its settings have changed.
 scripts/setup installs the linters. `.deps/lint/bin/clang-format -i FILE` formats a file.
 """
 
@@ -173,6 +173,8 @@ def clang_tidy(root, build, files):
         if files[first] == "c++":
             # The analyzer would spend its time in the STL.
             options.append("--checks=-clang-analyzer-*,-bugprone-suspicious-include")
+            if "DEBROS_BRIEF" in os.environ:  # it takes 23 s in cli/archive/ alone
+                options[-1] += ",-bugprone-unchecked-optional-access"
             flags += [f"-include{root / path}" for path in others]
         elif "DEBROS_BRIEF" in os.environ:
             options.append("--checks=-clang-analyzer-*")  # it needs as long as all the rest

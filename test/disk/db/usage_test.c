@@ -4,6 +4,7 @@
 #include <pthread.h>
 
 #include "leading.h"
+#include "sample.h"
 #include "store/internal.h"
 
 #define MIB     (INT64_C(1) << 20)
@@ -556,7 +557,7 @@ int main(void)
         TEST(a_full_pool_stops_only_large_statements),
         TEST(a_large_read_waits_for_room_and_starts_again),
         TEST(an_open_result_keeps_its_share_of_the_pool),
-        TEST(large_prepared_statements_are_not_kept),
+        TEST_SOAK(TEST(large_prepared_statements_are_not_kept)),
         TEST(long_comments_are_not_kept),
         TEST(a_read_never_pauses_with_the_lock_of_the_allocator),
         TEST(a_large_value_leaves_the_node_thread),

@@ -382,7 +382,7 @@ int main(void)
         TEST(the_wal_is_bounded_without_a_pause_in_the_writes),
         TEST(readers_keep_their_state),
         TEST(an_idle_namespace_gives_its_room_back),
-        TEST(each_operation_may_fail_and_the_power_may_go),
+        TEST_SOAK(TEST(each_operation_may_fail_and_the_power_may_go)),
         TEST(the_applier_works_beside_the_thread),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1141,7 +1141,7 @@ int main(void)
         TEST(the_power_fails_at_each_step),
         TEST(an_installation_never_leaves_a_log_that_seems_old),
         TEST(an_old_log_stops_the_start),
-        TEST(a_plain_copy_outlives_a_power_failure_at_each_step),
+        TEST_SOAK(TEST(a_plain_copy_outlives_a_power_failure_at_each_step)),
         TEST(a_copy_that_cannot_move_does_not_stop_a_start),
         TEST(an_older_version_has_left_no_copy),
         TEST(a_plain_copy_outlives_a_start_and_a_snapshot),

@@ -258,7 +258,7 @@ int main(void)
         cmocka_unit_test(each_operation_fails_once),
         cmocka_unit_test(the_disk_is_full_once_at_each_operation),
         cmocka_unit_test(each_allocation_fails),
-        cmocka_unit_test(each_allocation_of_sqlite_fails),
+        TEST_SOAK(cmocka_unit_test(each_allocation_of_sqlite_fails)),
         cmocka_unit_test(no_key_changes_untold),
         cmocka_unit_test(no_statement_outlives_its_transaction),
     };

@@ -544,8 +544,8 @@ int main(void)
         TEST(without_checkpoints_the_sums_tell),
         TEST(without_sums_the_registry_tells_a_missing_file),
         TEST(entries_that_were_left_out_outlive_the_log),
-        TEST(a_power_cut_in_a_checkpoint_is_no_damage),
-        TEST(a_shortage_at_the_start_is_no_damage),
+        TEST_SOAK(TEST(a_power_cut_in_a_checkpoint_is_no_damage)),
+        TEST_SOAK(TEST(a_shortage_at_the_start_is_no_damage)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "leading.h"
+#include "sample.h"
 
 static const char insert[] = "INSERT INTO t(b) VALUES(random())";
 static const char count[] = "SELECT count(*) FROM t";
@@ -549,7 +550,7 @@ int main(void)
         cmocka_unit_test(readers_see_a_change_when_it_is_whole),
         cmocka_unit_test(a_change_without_an_end_is_forgotten),
         cmocka_unit_test(the_rest_of_a_cut_change_does_no_harm),
-        cmocka_unit_test(an_old_leader_takes_entries_before_its_lost_one),
+        TEST_SOAK(cmocka_unit_test(an_old_leader_takes_entries_before_its_lost_one)),
         cmocka_unit_test(a_database_that_differs_waits_for_all_pages),
         cmocka_unit_test(a_difference_outlives_a_restart),
         cmocka_unit_test(a_full_disk_only_delays),

@@ -516,7 +516,7 @@ int main(void)
         cmocka_unit_test(readers_log_and_applier_run_side_by_side),
         TEST_THREAD_SOAK(cmocka_unit_test(a_long_read_holds_up_no_write)),
         cmocka_unit_test(a_long_read_holds_up_no_snapshot),
-        cmocka_unit_test(reads_without_a_gap_let_the_wal_begin_anew),
+        TEST_SOAK(cmocka_unit_test(reads_without_a_gap_let_the_wal_begin_anew)),
         cmocka_unit_test(one_process_holds_the_folder),
         cmocka_unit_test(everything_is_there_again),
         cmocka_unit_test(a_database_that_reaches_its_limit_is_told_of),

@@ -358,8 +358,8 @@ int main(void)
         cmocka_unit_test(each_operation_on_a_file_fails_once),
         cmocka_unit_test(the_disk_is_full_once_at_each_operation),
         cmocka_unit_test(each_allocation_fails_once),
-        cmocka_unit_test(each_allocation_of_libraft_fails_once),
-        cmocka_unit_test(each_allocation_of_sqlite_fails_once),
+        TEST_SOAK(cmocka_unit_test(each_allocation_of_libraft_fails_once)),
+        TEST_SOAK(cmocka_unit_test(each_allocation_of_sqlite_fails_once)),
     };
     if (!fault_heap_wrap_sqlite()) {
         return 1;

@@ -4,6 +4,7 @@
 #include "lib/look.h"
 #include "runtime/cluster_file.h"
 #include "runtime/replicas/successor_log.h"
+#include "sample.h"
 #include "staging.h"
 
 #define NOW_MS  INT64_C(1800000000000)
@@ -263,12 +264,12 @@ static void a_successor_begins_without_a_database(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(a_lost_commit_record_is_left_out),
+        TEST_SOAK(TEST(a_lost_commit_record_is_left_out)),
         TEST(a_successor_leaves_it_out_too),
-        TEST(a_prepared_stage_counts_with_its_commit_record),
+        TEST_SOAK(TEST(a_prepared_stage_counts_with_its_commit_record)),
         TEST(a_prepared_stage_does_not_count_without_it),
         TEST(databases_can_be_ahead_of_the_log),
-        TEST(half_a_change_is_left_out),
+        TEST_SOAK(TEST(half_a_change_is_left_out)),
         TEST(a_database_that_differs_keeps_its_entries),
         TEST(a_damaged_database_keeps_its_entries),
         TEST(a_database_that_was_ahead_can_be_missing),

@@ -15,4 +15,4 @@ foreach name : ['health', 'replicas', 'worker_log']
     'link_args': '-Wl,--wrap=dbr_store_write_log', 'run': runtime_tests_run}}
 endforeach
 test_programs += {'runtime_storage_tests': {'files': ['lease_mark', 'log_leap', 'replica_storage', 'storage'], 'dependencies': dep_store_fixture,
-  'run': runtime_tests_run, 'run_otherwise': {'log_leap': {'suite': ['api', 'exhaustive']}}}}
+  'run': runtime_tests_run, 'run_otherwise': {'log_leap': {'suite': ['api', 'exhaustive', 'large']}}}}

@@ -352,9 +352,9 @@ int main(void)
         TEST(the_thread_that_asks_reads_in_any_group),
         TEST_SOAK(TEST(the_only_voter_has_all_writes_when_its_start_is_complete)),
         TEST(another_group_takes_the_pages_of_a_backup),
-        TEST(backups_and_a_recovery_cover_all_groups),
+        TEST_SOAK(TEST(backups_and_a_recovery_cover_all_groups)),
         TEST_SOAK(TEST(a_recovery_loses_a_group_only_if_it_may)),
-        TEST(a_recovery_keeps_the_folders_that_it_cannot_use),
+        TEST_SOAK(TEST(a_recovery_keeps_the_folders_that_it_cannot_use)),
         TEST_SOAK(TEST(a_replica_whose_log_waits_for_room_can_be_deleted)),
         cmocka_unit_test(a_new_cluster_does_not_inherit_replicas),
     };

@@ -4,6 +4,7 @@
 #include "client/client.h"
 #include "frame/frame.h"
 #include "frame/request.h"
+#include "sample.h"
 
 static struct fixture f;
 
@@ -70,7 +71,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_call_without_its_member_ends_in_time),
-        cmocka_unit_test(a_question_is_asked_again_and_a_change_is_not),
+        TEST_SOAK(cmocka_unit_test(a_question_is_asked_again_and_a_change_is_not)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,6 +4,7 @@
 #include "command/change.h"
 #include "core/request_kinds.h"
 #include "frame/operations.h"
+#include "sample.h"
 #include "sessions/watch.h"
 #include "sim/disaster.h"
 #include "sim/groups_cluster.h"
@@ -278,7 +279,7 @@ int main(void)
         SHOP_TEST(a_recovered_group_0_and_later_groups_begin_above_the_lost_log),
         SHOP_TEST(a_new_replica_knows_no_position_before_the_leap),
         SHOP_TEST(a_move_after_a_recovery_leaps_from_a_group_that_has_survived),
-        SHOP_TEST(a_move_leaps_once_for_each_recovery_and_forgets_no_request),
+        TEST_SOAK(SHOP_TEST(a_move_leaps_once_for_each_recovery_and_forgets_no_request)),
         SHOP_TEST(a_watch_that_begins_ahead_of_the_log_lists_again),
         SHOP_TEST(a_replica_that_is_behind_is_no_reason_to_list_again),
         SHOP_TEST(a_watch_on_a_slow_line_follows_a_move),

@@ -3,6 +3,7 @@
  * joins one of them. */
 #include "shop.h"
 
+#include "sample.h"
 #include "seeds.h"
 #include "sim/disaster.h"
 
@@ -332,8 +333,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(all_members_go_on_with_one_history),
-        cmocka_unit_test(a_copy_that_joins_does_not_lead),
-        cmocka_unit_test(a_late_check_still_stops_a_copy),
+        TEST_SOAK(cmocka_unit_test(a_copy_that_joins_does_not_lead)),
+        TEST_SOAK(cmocka_unit_test(a_late_check_still_stops_a_copy)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -435,7 +435,7 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_teardown(name, down)
     const struct CMUnitTest tests[] = {
-        TEST(each_member_holds_half_and_leads_one_group),
+        TEST_SOAK(TEST(each_member_holds_half_and_leads_one_group)),
         TEST(a_disk_that_gets_room_during_a_snapshot_loses_its_mark),
         TEST_SOAK(TEST(a_silent_member_is_replaced_and_deletes_its_folder_later)),
         TEST_SOAK(TEST(an_operator_moves_the_replica_of_the_leader)),

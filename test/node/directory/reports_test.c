@@ -222,9 +222,9 @@ static void a_replica_that_is_behind_shows_in_the_checks_of_its_member(void **st
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        REPORTS_TEST(each_member_tells_the_faults_of_each_group),
+        TEST_SOAK(REPORTS_TEST(each_member_tells_the_faults_of_each_group)),
         REPORTS_TEST(the_followers_outvote_a_silent_leader),
-        cmocka_unit_test(all_voters_fall_silent),
+        TEST_SOAK(cmocka_unit_test(all_voters_fall_silent)),
         TEST_SOAK(cmocka_unit_test(any_voters_fall_silent)),
         cmocka_unit_test_teardown(a_group_lacks_a_voter_that_no_member_can_take,
                                   shop_down),

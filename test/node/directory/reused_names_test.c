@@ -235,9 +235,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(in_the_same_group),
-        cmocka_unit_test(in_another_group),
+        TEST_SOAK(cmocka_unit_test(in_another_group)),
         TEST_SOAK(cmocka_unit_test(without_its_partitions)),
-        cmocka_unit_test(with_partitions),
+        TEST_SOAK(cmocka_unit_test(with_partitions)),
         TEST_SOAK(cmocka_unit_test(with_other_partitions)),
         cmocka_unit_test(a_member_that_stays_behind_asks_seldom)};
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -378,7 +378,7 @@ static void two_logs_of_three_are_deleted(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_member_that_cannot_write_says_so),
+        TEST_SOAK(cmocka_unit_test(a_member_that_cannot_write_says_so)),
         TEST_SOAK(cmocka_unit_test(the_known_seeds_pass)),
         cmocka_unit_test(the_leader_stands_in_for_a_silent_host),
         cmocka_unit_test(a_silent_leader_does_not_stand_in),

@@ -224,9 +224,9 @@ static void the_group_is_kept_without_the_table(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(many_members_are_woven_and_not_meshed),
+        TEST_SOAK(cmocka_unit_test(many_members_are_woven_and_not_meshed)),
         cmocka_unit_test(few_members_all_see_each_other),
-        cmocka_unit_test(holes_are_mended),
+        TEST_SOAK(cmocka_unit_test(holes_are_mended)),
         TEST_SOAK(cmocka_unit_test(above_the_high_water_the_needless_go)),
         cmocka_unit_test(dials_are_few_at_a_time),
         cmocka_unit_test(who_has_moved_is_found_through_others),

@@ -787,7 +787,7 @@ int main(void)
         cmocka_unit_test(each_member_has_another_damaged_page),
         cmocka_unit_test(a_write_meets_a_damaged_page_at_each_member),
         cmocka_unit_test(a_standby_that_comes_back_has_the_only_good_page),
-        cmocka_unit_test(no_advice_gives_up_a_good_copy_that_is_cut_off),
+        TEST_SOAK(cmocka_unit_test(no_advice_gives_up_a_good_copy_that_is_cut_off)),
         cmocka_unit_test(a_leader_that_gets_no_page_hands_over),
         cmocka_unit_test(an_unreadable_size_ends_no_member),
         cmocka_unit_test(a_drop_is_the_first_to_meet_the_damage),
@@ -803,7 +803,7 @@ int main(void)
         cmocka_unit_test(a_file_with_content_stays_after_a_move),
         cmocka_unit_test(a_damaged_page_of_system_needs_no_snapshot),
         cmocka_unit_test(two_members_have_lost_all_databases),
-        cmocka_unit_test(a_member_without_the_directory_keeps_its_replicas),
+        TEST_SOAK(cmocka_unit_test(a_member_without_the_directory_keeps_its_replicas)),
         cmocka_unit_test(system_comes_as_an_image),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

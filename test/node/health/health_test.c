@@ -7,6 +7,7 @@
 #include "group/internal.h"
 #include "group/raft_link.h"
 #include "health/health.h"
+#include "sample.h"
 #include "sim/tenant.h"
 #include "sql/internal.h"
 #include "sql/route/state.h"
@@ -487,7 +488,7 @@ int main(void)
         cmocka_unit_test(a_calm_cluster_is_healthy),
         cmocka_unit_test(a_lone_survivor_is_unhealthy_and_answers),
         cmocka_unit_test(one_lost_node_degrades_and_its_return_heals),
-        cmocka_unit_test(nobody_is_healthy_until_a_voter_has_caught_up),
+        TEST_SOAK(cmocka_unit_test(nobody_is_healthy_until_a_voter_has_caught_up)),
         cmocka_unit_test(silence_is_no_quorum),
         cmocka_unit_test(a_full_disk_is_unhealthy_until_there_is_room),
         cmocka_unit_test(the_leader_names_a_damaged_member),

@@ -1,4 +1,3 @@
 test_programs += {'health_tests': {
   'files': ['health', 'outages'],
-  'dependencies': dep_sim, 'run': {'timeout': 120},
-  'run_otherwise': {'outages': {'suite': ['health', 'large']}}}}
+  'dependencies': dep_sim, 'run': {'timeout': 120, 'suite': ['health', 'large']}}}

@@ -6,6 +6,7 @@
 #include "cluster/route_text.h"
 #include "frame/frame.h"
 #include "membership/reach.h"
+#include "sample.h"
 #include "swarm/swarm.h"
 
 #define MARK_MS (DBR_REACH_WORSE_MS + 8000) /* with the search for a relay */
@@ -285,12 +286,13 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(one_public_member_and_two_homes),
         cmocka_unit_test(a_punched_hole_does_not_replace_the_relay),
-        cmocka_unit_test(the_last_relay_stops_only_if_the_voters_do_not_need_it),
+        TEST_SOAK(
+            cmocka_unit_test(the_last_relay_stops_only_if_the_voters_do_not_need_it)),
         cmocka_unit_test(one_of_two_relays_can_stop),
         cmocka_unit_test(a_home_that_leads_does_not_guess_the_routes_of_others),
         cmocka_unit_test(the_only_relay_is_not_removed),
-        cmocka_unit_test(public_members_end_as_the_voters_also_from_learners),
-        cmocka_unit_test(a_cut_leaves_no_mark_behind),
+        TEST_SOAK(cmocka_unit_test(public_members_end_as_the_voters_also_from_learners)),
+        TEST_SOAK(cmocka_unit_test(a_cut_leaves_no_mark_behind)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

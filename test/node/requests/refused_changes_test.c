@@ -1,6 +1,7 @@
 /* A request of several steps loses its majority at each moment. If its error says that
  * nothing has happened, the namespace is as it was. */
 #include "requests/partitioned.h"
+#include "sample.h"
 
 #define MOMENTS_MAX 3000 /* ms */
 
@@ -167,7 +168,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_refused_change_has_not_happened),
         cmocka_unit_test(a_move_that_has_switched_is_not_refused),
-        KV_TEST(a_refused_clear_has_deleted_in_no_partition),
+        TEST_SOAK(KV_TEST(a_refused_clear_has_deleted_in_no_partition)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -160,10 +160,10 @@ static void a_full_inbox_refuses_the_next_call(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        CASE(replies_find_their_calls_in_any_order),
+        TEST_SOAK(CASE(replies_find_their_calls_in_any_order)),
         CASE(only_other_members_that_accept_are_called),
         CASE(a_lost_connection_repeats_no_call),
-        CASE(a_call_that_has_arrived_never_fails_for_certain),
+        TEST_SOAK(CASE(a_call_that_has_arrived_never_fails_for_certain)),
         TEST_SOAK(CASE(a_full_inbox_refuses_the_next_call)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -3,6 +3,7 @@
 
 #include "frame/frame.h"
 #include "groups_cluster.h"
+#include "sample.h"
 #include "store/internal.h"
 #include "tenant.h"
 
@@ -258,10 +259,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(everybody_reads_all_of_it),
-        cmocka_unit_test(a_new_leader_does_not_mix_states),
+        TEST_SOAK(cmocka_unit_test(a_new_leader_does_not_mix_states)),
         cmocka_unit_test(a_result_keeps_its_state_when_its_namespace_returns),
         cmocka_unit_test(a_member_forgets_who_has_left),
-        cmocka_unit_test(a_result_that_is_canceled_while_it_opens_keeps_no_slot),
+        TEST_SOAK(cmocka_unit_test(
+            a_result_that_is_canceled_while_it_opens_keeps_no_slot)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

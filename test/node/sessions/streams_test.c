@@ -6,6 +6,7 @@
 #include "command/streams.h"
 #include "frame/frame.h"
 #include "frame/request.h"
+#include "sample.h"
 #include "sessions/watch.h"
 #include "sql/read/watch.h"
 #include "sql/route/state.h"
@@ -408,7 +409,7 @@ int main(void)
         cmocka_unit_test(a_waiting_take_ends_with_the_last_role),
         cmocka_unit_test(a_reader_ends_with_its_role),
         cmocka_unit_test(only_large_messages_wait_for_a_full_pool),
-        cmocka_unit_test(readers_without_a_leader_leave_room_for_others),
+        TEST_SOAK(cmocka_unit_test(readers_without_a_leader_leave_room_for_others)),
         cmocka_unit_test(a_removed_member_ends_its_readers_and_takes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -414,7 +414,7 @@ int main(void)
         cmocka_unit_test(roles_count_in_each_call_and_at_commit),
         cmocka_unit_test(weak_reads_of_a_deposed_leader_lead_to_no_write),
         cmocka_unit_test(a_long_statement_does_not_end_the_transaction_of_an_admin),
-        cmocka_unit_test(a_statement_without_a_majority_has_no_effect),
+        TEST_SOAK(cmocka_unit_test(a_statement_without_a_majority_has_no_effect)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,7 +1,7 @@
 """Each command with each role, as the table in docs/operate/security.md says."""
 import os
 
-from harness import BRIEF, run
+from harness import BRIEF, run, soak
 from nodes import main
 from tenants import TenantsCase
 
@@ -108,6 +108,7 @@ class Roles(TenantsCase):
     def test_reader(self):
         self.try_role("reader")
 
+    @soak
     def test_publisher(self):
         self.try_role("publisher")
 

@@ -116,6 +116,7 @@ class Seals(ClusterCase):
         self.assertEqual(self.ok(1, "kv", "get", "a", "--raw", "--seal", "cards", "-n", "loaded"),
                          "one")
 
+    @soak
     def test_each_restore_warns_of_seals_and_consumers(self):
         file, bucket, key = (f"{self.folder}/{name}" for name in ("old.db", "bucket", "old.key"))
         self.ok(1, "identity", "new", key)

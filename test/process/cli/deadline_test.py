@@ -6,7 +6,7 @@ import sqlite3
 import time
 import unittest
 
-from harness import ClusterCase, Process
+from harness import ClusterCase, Process, soak
 
 ENDLESS = ("INSERT INTO t WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) "
            "SELECT count(*) FROM n")
@@ -50,6 +50,7 @@ class Deadline(ClusterCase):
         return self.cluster.cell(1, "SELECT group_concat(name) FROM sqlite_schema "
                                     "WHERE tbl_name NOT GLOB '_debros*'")
 
+    @soak
     def test_an_explicit_timeout_counts(self):
         for args in (["migrate", self.migrations], ["load", self.file],
                      ["restore", self.file, "-n", "restored"]):

@@ -103,6 +103,7 @@ class Run(FolderCase):
         first.stop()
         eventually(lambda: "it ends now" in "".join(second.stderr))
 
+    @soak
     def test_an_archive_that_is_not_whole_degrades_health_and_keeps_its_last_time(self) -> None:
         def health() -> str:
             return run("health", "-o", "json", DEBROS_NODE=self.data).stdout
@@ -165,6 +166,7 @@ class Run(FolderCase):
         self.assertTrue(warns("erased") and warns("dropped"))
         self.assertFalse(warns("erased", "--at", before))
 
+    @soak
     def test_status_offers_each_life_of_a_name_whatever_its_partitions(self) -> None:
         counts = (0, 4, 2, 0, 8)
         for life, count in enumerate(counts):

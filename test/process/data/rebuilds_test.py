@@ -7,7 +7,7 @@ import unittest
 from itertools import takewhile
 from pathlib import Path
 
-from harness import BRIEF, ClusterCase
+from harness import BRIEF, ClusterCase, soak
 
 NAMES = ["item", "main", "to", "into", "from", "table", "if", "temp", "a b", 'q"t', "é"]
 PLAIN = {"item", "main", "temp", "é"}  # need no quotes
@@ -285,6 +285,7 @@ class Rebuilds(ClusterCase):
             rows = self.cluster.json(1, "query", "-n", ns, "SELECT * FROM c")
             self.assertEqual((done.returncode, len(rows)), (code, n_rows), ns + done.stderr)
 
+    @soak
     def test_a_child_outlives_its_parent(self):
         for seed in range(12 if BRIEF else 200):
             (*files, tables), ns = removal(seed), f"removal{seed}"
@@ -301,6 +302,7 @@ class Rebuilds(ClusterCase):
                     found = [tuple(row.values()) for row in rows]
                     self.assertEqual(found, judge.execute(sql).fetchall())
 
+    @soak
     def test_it_warns_if_an_action_has_changed_rows(self):
         n_seeds, has_lost = 24 if BRIEF else 200, []
         for seed in range(n_seeds):

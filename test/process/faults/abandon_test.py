@@ -3,7 +3,7 @@ import signal
 import time
 import unittest
 
-from harness import ClusterCase, Process
+from harness import ClusterCase, Process, soak
 
 ENDLESS = ("INSERT INTO t WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) "
            "SELECT count(*) FROM n")
@@ -37,6 +37,7 @@ class Abandon(ClusterCase):
         self.assertNotEqual(done.returncode, 0)
         self.writes_go_on()
 
+    @soak
     def test_when_its_client_is_killed(self):
         self.begin_endless().stop(signal.SIGKILL)
         self.writes_go_on()

@@ -5,7 +5,7 @@ import unittest
 from contextlib import closing
 from pathlib import Path
 
-from harness import run
+from harness import run, soak
 from nodes import NodesCase, eventually
 
 SETTINGS = {"plain": "", "wal": "PRAGMA journal_mode = WAL", "small": "PRAGMA page_size = 512"}
@@ -113,6 +113,7 @@ class Three(Case):
 
 
 class Dropped(Case):
+    @soak
     def test_each_drop_keeps_the_damaged_files(self):
         folders = [Path(self.cluster.dir(n)) for n in (1, 2, 3)]
         for number in 1, 2:

@@ -25,6 +25,7 @@ class Kill(NodesCase):
             load.more()
         self.check(load)
 
+    @soak
     def test_the_leader_sleeps(self):
         self.pause(eventually(self.cluster.leads))
 

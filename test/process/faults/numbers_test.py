@@ -7,7 +7,7 @@ import sqlite3
 import tempfile
 from pathlib import Path
 
-from harness import FolderCase, run
+from harness import FolderCase, run, soak
 from nodes import Nodes, main
 
 
@@ -75,6 +75,7 @@ class Numbers(FolderCase):
         self.assertTrue(self.warns("lower", file))
         self.assertLess(self.number("lower"), last)
 
+    @soak
     def test_partitions_that_leave_group_0_warn(self) -> None:
         self.up()
         self.ok("ns create carts --partitions 2")

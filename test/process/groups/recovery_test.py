@@ -95,6 +95,7 @@ class Recovery(FolderCase):
         self.up(1)
         self.recover_old_copy()
 
+    @soak
     def test_an_old_copy_gives_way_to_members_that_have_joined_later(self) -> None:
         self.up(1)
         cluster, folder = self.cluster, self.cluster.dir(1)
@@ -125,6 +126,7 @@ class Recovery(FolderCase):
         self.assertEqual(self.value(1), "later")
         eventually(cluster.json, 1, "cluster", "doctor")
 
+    @soak
     def test_the_last_voter_of_a_group_that_has_shrunk_goes_on(self) -> None:
         self.up(1)
         cluster, folder = self.cluster, self.cluster.dir(1)

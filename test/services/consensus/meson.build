@@ -7,7 +7,7 @@ lib_consensus_sim = static_library('dbr_consensus_sim', 'consensus_sim.c',
   include_directories: inc, dependencies: [dep_raft, dep_test, dep_fault])
 test('consensus-sim', executable('consensus_sim_test', 'consensus_sim_test.c',
   link_with: lib_consensus_sim, dependencies: [dep_consensus_test, dep_fault]),
-  suite: ['consensus', 'sim'], timeout: 300, env: poor_env)
+  suite: ['consensus', 'sim', 'once'], timeout: 300, env: poor_env)
 test_programs += {'consensus_tests': {'files': ['absence', 'backlog', 'configuration', 'consensus', 'divergence', 'entries', 'events',
                 'followers', 'inbox',
                 'lag', 'log_bytes', 'log_queue', 'log_state', 'lost_log', 'message', 'old_entries', 'outbox', 'post', 'read_lease', 'reads', 'repair_append',

@@ -2,6 +2,7 @@
 
 #include "mesh.h"
 #include "pubsub/uplink.h"
+#include "sample.h"
 
 static struct mesh mesh;
 
@@ -433,7 +434,7 @@ int main(void)
         cmocka_unit_test(a_late_announcement_counts_nothing_before_the_subscription),
         cmocka_unit_test(losses_on_many_topics_are_all_told),
         cmocka_unit_test(announcements_about_a_lost_member_displace_no_message),
-        cmocka_unit_test(what_a_catch_up_leaves_out_is_a_gap),
+        TEST_SOAK(cmocka_unit_test(what_a_catch_up_leaves_out_is_a_gap)),
         cmocka_unit_test(an_older_member_gets_no_announcement_for_a_catch_up),
         cmocka_unit_test(a_message_on_its_way_is_no_gap_of_a_catch_up),
     };

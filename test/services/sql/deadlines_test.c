@@ -1,5 +1,6 @@
 #include "applier.h"
 #include "base/deadline.h"
+#include "sample.h"
 #include "sim/tenant.h"
 
 static struct fixture f;
@@ -185,7 +186,7 @@ int main(void)
         cmocka_unit_test(a_long_timeout_never_becomes_a_short_one_or_none),
         cmocka_unit_test(without_a_deadline_a_write_waits_for_its_leader),
         cmocka_unit_test(without_a_leader_it_ends_in_the_usual_time),
-        cmocka_unit_test(that_also_holds_for_reads_and_for_tenants),
+        TEST_SOAK(cmocka_unit_test(that_also_holds_for_reads_and_for_tenants)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,6 +5,7 @@
 #include "frame/request.h"
 #include "group/group.h"
 #include "groups_cluster.h"
+#include "sample.h"
 #include "sql/internal.h"
 #include "sql/sql.h"
 #include "sql/write/state.h"
@@ -221,12 +222,12 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_key_is_there_for_its_time),
         cmocka_unit_test(a_lost_leader_takes_no_time_from_it),
-        cmocka_unit_test(it_ends_although_the_leaders_keep_changing),
+        TEST_SOAK(cmocka_unit_test(it_ends_although_the_leaders_keep_changing)),
         cmocka_unit_test(the_delay_of_a_slow_write_is_for_its_own_key),
         cmocka_unit_test(it_ends_after_a_restart),
         cmocka_unit_test(a_slow_write_keeps_its_time_at_the_next_leader),
         cmocka_unit_test(an_erasure_adds_a_minute_at_most),
-        cmocka_unit_test(many_end_at_once),
+        TEST_SOAK(cmocka_unit_test(many_end_at_once)),
         cmocka_unit_test(an_old_cluster_says_why_not),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

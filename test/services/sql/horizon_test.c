@@ -178,8 +178,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_write_that_may_be_forgotten_does_not_run_again),
         cmocka_unit_test(a_younger_one_gets_its_answer),
-        cmocka_unit_test(a_repeat_after_a_drop_has_no_certain_outcome),
-        cmocka_unit_test(a_restarted_leader_runs_no_write_twice),
+        TEST_SOAK(cmocka_unit_test(a_repeat_after_a_drop_has_no_certain_outcome)),
+        TEST_SOAK(cmocka_unit_test(a_restarted_leader_runs_no_write_twice)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,7 @@
  * the write, and the stuck copy goes on. It must not run. */
 #include "client/client.h"
 #include "directory/shop.h"
+#include "sample.h"
 
 enum { HORIZON = 20, WRITES = 3 };
 enum delay { STUCK_LINE, LONELY_MEMBER, N_DELAYS };
@@ -317,7 +318,7 @@ int main(void)
         cmocka_unit_test(a_late_copy_does_not_run),
         cmocka_unit_test(a_write_whose_answer_is_lost_does_not_outlive_an_erasure),
         cmocka_unit_test(a_drop_that_its_client_has_left_does_not_run),
-        cmocka_unit_test(a_late_change_spares_the_next_namespace_of_that_name),
+        TEST_SOAK(cmocka_unit_test(a_late_change_spares_the_next_namespace_of_that_name)),
         cmocka_unit_test(a_caller_that_waits_changes_a_namespace_that_is_new_to_it),
         cmocka_unit_test(changes_of_a_new_namespace_keep_their_order),
         cmocka_unit_test(a_stuck_change_does_not_delay_the_next_one),
