@@ -3,10 +3,10 @@
 #include <string.h>
 
 #include "base/buf.h"
+#include "base/check.h"
 #include "base/detail.h"
 #include "base/exhaustion.h"
 #include "files/atomic_file.h"
-#include "base/check.h"
 #include "files/path.h"
 #include "log/log.h"
 #include "vfs/checksums.h"

@@ -5,7 +5,7 @@ import shutil
 import signal
 from pathlib import Path
 
-from harness import run
+from harness import run, soak
 from nodes import NodesCase, PoorNodes, eventually, main
 
 COUNT = "SELECT count(*) FROM t"
@@ -62,6 +62,7 @@ class OldGroupsAlone(Case):
 class OldLogsAlone(Case):
     nodes = 1
 
+    @soak
     def test_that_of_a_replica_stops_it(self):
         self.make("own", "--group", "new")
         self.go_back(1, "groups/*/log", "own")
@@ -77,6 +78,7 @@ class OldLogsAlone(Case):
         eventually(self.has_rows, 1, "plain", 0)
 
 
+@soak
 class NewLog(Case):
     nodes = 1
 
@@ -93,6 +95,7 @@ class NewLog(Case):
             self.cluster.stop()
 
 
+@soak
 class CopyOfRunningGroups(Case):
     nodes = 1
 
@@ -122,6 +125,7 @@ class CopyOfRunningGroups(Case):
         self.go_back_in_one_run("before", is_stopped=False)
 
 
+@soak
 class OldReplica(Case):
     def test_the_member_gets_a_new_one(self):
         def files():
