@@ -14,8 +14,6 @@
 #include "segment.h"
 #include "vote.h"
 
-#define DBR_LOG_VOTE_PATH DBR_LOG_FOLDER "/vote"
-
 /* A format for the folder, the segment and an offset. */
 #define DBR_LOG_LOST_END                                                                 \
     "%s/%s: damaged at offset %zu, the file has lost its end: copy it again, or "        \

@@ -10,7 +10,9 @@
 #include "files/fs.h"
 #include "log_head.h"
 
-#define DBR_LOG_FOLDER  "log"
+#define DBR_LOG_FOLDER    "log"
+#define DBR_LOG_VOTE_PATH DBR_LOG_FOLDER "/vote"
+
 #define DBR_LOG_OLD_MAX 500000u      /* entries below the snapshot that a start keeps */
 #define DBR_LOG_LEAN    (256u << 10) /* empty bytes of a segment on a full disk */
 

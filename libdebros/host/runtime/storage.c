@@ -98,7 +98,7 @@ static int check_folder(struct dbr_fs *fs, debros_detail *detail)
 {
     struct dbr_cluster_file file;
     struct dbr_buf votes = {0};
-    int err = dbr_fs_read_written(fs, DBR_LOG_FOLDER "/vote", &votes);
+    int err = dbr_fs_read_written(fs, DBR_LOG_VOTE_PATH, &votes);
     bool is_empty = err == DEBROS_ENOTFOUND ||
                     (err == 0 && dbr_bytes_is_zero(dbr_bytes(votes.data, votes.len)));
     dbr_buf_finish(&votes);

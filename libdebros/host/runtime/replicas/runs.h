@@ -21,9 +21,9 @@ int dbr_replica_runs_check(struct dbr_fs *fs, debros_detail *detail);
  * An error means that one could not be marked as stopped. */
 int dbr_replica_runs_begin(struct dbr_replica_folders *folders, struct dbr_fs *fs,
                            const struct dbr_logger *logger, debros_detail *detail);
-/* For a replica that is new, or was closed. If its log was deleted or replaced while it
- * ran, only the copy grows: any log in that place is old then. That does not hold while
- * the disk of groups/ is away. Group 0 has no number. */
+/* Raises both counts of a replica that is new, or was closed. `number` is 0 for group 0.
+ * If its log was deleted or replaced while it ran, this raises only the copy, so each log
+ * in that place counts as old. If the disk of groups/ is not mounted, it raises none. */
 void dbr_replica_runs_count(struct dbr_fs *fs, uint32_t group, uint64_t number,
                             bool is_replaced);
 /* The log was deleted, belongs to a successor, or begins anew. */

@@ -12,8 +12,6 @@
 #include "store/folder.h"
 #include "store/keep_files.h"
 
-#define VOTE_FILE DBR_LOG_FOLDER "/vote"
-
 struct work {
     struct dbr_replica_storage *storage;
     struct dbr_replica_job *job;
@@ -156,7 +154,7 @@ static int open_all(struct work *w)
 {
     struct dbr_replica_storage *storage = w->storage;
     debros_detail *detail = &w->job->detail;
-    bool lacks_vote = dbr_fs_is_missing(w->config.fs, VOTE_FILE);
+    bool lacks_vote = dbr_fs_is_missing(w->config.fs, DBR_LOG_VOTE_PATH);
     int err = open_log(w);
     if (err == 0 ? dbr_log_state(storage->log)->term == 0
                  : err == DEBROS_EIO && lacks_vote) {
@@ -200,7 +198,7 @@ static int start(struct work *w)
 static int stop(const struct work *w)
 {
     char vote[DBR_PATH_MAX];
-    dbr_path_format(vote, "%s/" VOTE_FILE, w->path);
+    dbr_path_format(vote, "%s/" DBR_LOG_VOTE_PATH, w->path);
     if (w->job->needs_deleted_log) {
         if (!dbr_fs_is_missing(w->data_dir, vote) ||
             dbr_folder_check_disk(w->data_dir, DBR_GROUPS_FOLDER, DBR_MADE_FILE, NULL) !=
