@@ -668,6 +668,8 @@ export interface SurveyGroup {
   votersUp: number;
   /** The best first: by term, then by index. */
   replicas: SurveyReplica[];
+  /** Its leader takes no writes: files are lost, or disks hang. */
+  isBlocked?: boolean;
 }
 
 /** What one member last knew, and who answers it now. */

@@ -106,6 +106,11 @@ class Examination
             tell("no_leader", group,
                  "has no leader yet, and " + votes_of(group) +
                      ": if this stays so, run `debros health` on its members");
+        } else if (condition == Condition::blocked) {
+            is_unclear_ |= group.voters_up < group.voters;
+            tell("blocked", group,
+                 "has a leader, but takes no writes, and " + votes_of(group) +
+                     ": run `debros health` on its voters before you stop one");
         } else if (condition == Condition::away) {
             tell("away", group,
                  "has a leader, but has not reported to group 0 yet. If this stays so, "

@@ -33,6 +33,9 @@ Condition condition_of(const debros::SurveyGroup &group)
     if (!has_majority(group)) {
         return group.leader.empty() ? Condition::lost : Condition::cut_off;
     }
+    if (group.is_blocked) {
+        return Condition::blocked;
+    }
     return group.state == "open" ? Condition::works : Condition::away;
 }
 

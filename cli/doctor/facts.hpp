@@ -14,6 +14,7 @@ enum class Condition {
     unused,   // it takes no requests yet, or none any more
     electing, // a majority answers, and has no leader
     away,     // it has a leader, which has not reported to a recovered group 0 yet
+    blocked,  // it has a leader and a majority, but takes no writes
     cut_off,  // it has a leader, but the asked member reaches no majority
     lost
 };

@@ -233,6 +233,7 @@ void put_fields(JsonWriter &json, const debros_survey_group &r)
     put(json.key("voters"), r.voters);
     put(json.key("voters_up"), r.voters_up);
     put(json.key("replicas"), r.replicas, r.n_replicas);
+    put(json.key("is_blocked"), r.is_blocked);
 }
 
 void put_fields(JsonWriter &json, const debros_survey &r)

@@ -73,7 +73,7 @@ extern "C" {
 
 /* ---- Version ------------------------------------------------------------- */
 
-#define DEBROS_VERSION "0.10.52"
+#define DEBROS_VERSION "0.10.53"
 
 /* The version of the linked library, a static string. */
 DEBROS_API const char *debros_version(void);
@@ -1746,7 +1746,8 @@ typedef struct debros_survey_group {
     uint32_t voters_up; /* those that run on a member that answers, or is "old" */
     const debros_survey_replica *replicas; /* the best first: by term, then by index */
     size_t n_replicas;
-    uint64_t reserved[3];
+    bool is_blocked; /* its leader takes no writes: files are lost, or disks hang */
+    uint64_t reserved[2];
 } debros_survey_group;
 
 /* No text in it is NULL. Later versions can add members at the end. */

@@ -161,6 +161,20 @@ void a_folder_that_has_stopped_later_is_compared(void ** /*state*/)
                  "c:compare b:compare a:wait a:remove a:remove");
 }
 
+void a_blocked_group_is_down_and_needs_all_its_members(void ** /*state*/)
+{
+    auto survey = survey_without("c", {"abc", "cde"});
+    survey.groups[1].is_blocked = true;
+    auto found = diagnose(survey);
+    assert_true(found.is_down);
+    assert_string_equal(found.findings.back().code.c_str(), "blocked");
+    assert_steps(found.first, "c:start");
+    assert_steps(found.if_lost, "");
+    survey = survey_without("de", {"abc", "cde"});
+    survey.groups[0].is_blocked = true;
+    assert_string_equal(diagnose(survey).if_lost.at(0).action.c_str(), "recover");
+}
+
 } // namespace
 
 int main()
@@ -174,6 +188,7 @@ int main()
         cmocka_unit_test(a_member_that_was_down_learns_whom_to_trust),
         cmocka_unit_test(a_folder_that_has_stopped_later_is_compared),
         cmocka_unit_test(after_a_recovery_the_others_join_first),
+        cmocka_unit_test(a_blocked_group_is_down_and_needs_all_its_members),
     };
     return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -243,6 +243,9 @@ def applications() -> Iterator[Stage]:
         about = f"{used}, while members join, leave and fail"
         program = f"{disk} {start} test/soak/{name}_faults.py --faults 8"
         yield Stage(f"{name}-faults", about, ALL, [f"{program} --first {i}" for i in range(6)])
+    runs = seed_runs("test/soak/folder_faults.py", 90, 15)
+    about = "files of a member are deleted, emptied, or replaced by old copies"
+    yield Stage("folder-faults", about, ALL, in_parallel([f"{start} {run}" for run in runs]))
     python = f"{PACKAGE} DEBROS_PANDAS=1 .deps/check/bin/python test/python"
     programs = ["try_dialect_suite", "try_tools", "dbapi_test", "package_test"]
     checks = [f"{python}/{name}.py" for name in programs]

@@ -627,6 +627,7 @@ inline Napi::Value to_js(Napi::Env env, const debros::SurveyGroup &r)
     object("voters", r.voters);
     object("votersUp", r.voters_up);
     object("replicas", r.replicas);
+    object("isBlocked", r.is_blocked);
     return object;
 }
 

@@ -525,9 +525,7 @@ class SurveyReplica(_SurveyReplica):
     """Its disk has no room."""
 
 
-class SurveyGroup(NamedTuple):
-    """A Raft group in a Survey."""
-
+class _SurveyGroup(NamedTuple):
     id: int
     state: str
     leader: str
@@ -538,6 +536,13 @@ class SurveyGroup(NamedTuple):
     voters_up: int
     replicas: list[SurveyReplica]
     """The best first: by term, then by index."""
+
+
+class SurveyGroup(_SurveyGroup):
+    """A Raft group in a Survey. The fields below are no items of the tuple."""
+
+    is_blocked: bool = False
+    """Its leader takes no writes: files are lost, or disks hang."""
 
 
 class Survey(NamedTuple):

@@ -705,6 +705,7 @@ py::object to_python(const debros::SurveyGroup &r)
     static const py::handle type = type_named("SurveyGroup");
     py::object out = record(type, r.id, r.state, r.leader, r.namespaces, r.names,
         r.voters, r.voters_up, r.replicas);
+    py::setattr(out, "is_blocked", item(r.is_blocked));
     return out;
 }
 

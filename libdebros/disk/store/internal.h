@@ -184,6 +184,8 @@ struct dbr_store {
     _Atomic uint64_t checkpointed; /* the last checkpoint has gone up to this entry */
     struct dbr_disk disk;
     int64_t measured_ms;
+    int64_t looked_ms; /* the last dbr_repair_look_at_files(), and its last database */
+    char looked_at[DBR_SQL_MAX_NAME + 1];
     struct dbr_namespace *system;
     uint64_t changes_from; /* changes of keys up to this entry are known to nobody */
     bool registry_stale;   /* _system was written since `created` and `feature_level` were

@@ -531,6 +531,7 @@ static void end_job(struct dbr_store *store, struct dbr_apply_job *job)
     dbr_disk_measure(store,
                      job->type != DBR_APPLY_ENTRIES && !dbr_apply_job_is_write(job));
     tell_disk(store, job);
+    report->disk.has_fault = dbr_repair_look_at_files(store);
     tell_resync(store, job);
     dbr_full_destroy(report->full); /* of an attempt before */
     report->full = dbr_store_full(store);
@@ -571,6 +572,7 @@ void dbr_store_apply(struct dbr_store *store, struct dbr_apply_job *job)
     job->detail.text[0] = '\0';
     if (job->type == DBR_APPLY_MEASURE) {
         dbr_disk_measure(store, true);
+        (void)dbr_repair_look_at_files(store);
         tell_disk(store, job);
         dbr_resume_tell(store, job);
         job->report.expiry = dbr_store_expiry(store);

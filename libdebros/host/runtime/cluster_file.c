@@ -14,7 +14,8 @@
 static int damaged(struct dbr_fs *fs, const char *name, const char *why,
                    debros_detail *detail)
 {
-    return dbr_detail_set(detail, DEBROS_EINVAL, "'%s/%s' is damaged: %s", fs->root, name,
+    return dbr_detail_set(detail, DEBROS_EINVAL,
+                          "'%s/%s' is damaged: %s; put a good copy back", fs->root, name,
                           why);
 }
 
@@ -60,7 +61,9 @@ int dbr_cluster_file_read_from(struct dbr_cluster_file *out, struct dbr_fs *fs,
     }
     json_error_t why;
     json_t *root = json_loadb((const char *)content.data, content.len, 0, &why);
-    const char *wrong = root == NULL ? why.text : decode(out, root);
+    const char *wrong = content.len == 0 ? "it is empty"
+                        : root == NULL   ? why.text
+                                         : decode(out, root);
     err = wrong == NULL ? 0 : damaged(fs, name, wrong, detail);
     json_decref(root);
     dbr_buf_finish(&content);

@@ -3,7 +3,6 @@
 #include "base/detail.h"
 #include "base/exhaustion.h"
 #include "requests/metrics/metrics.h"
-#include "runtime/cluster_file.h"
 #include "runtime/disks.h"
 #include "runtime/metrics.h"
 #include "runtime/node.h"
@@ -115,21 +114,6 @@ static void measure_disks(debros_node *node, struct dbr_host *host)
     }
 }
 
-/* What the next start would find. */
-static void look_at_folder(debros_node *node, struct dbr_host *host)
-{
-    if (node->store == NULL) {
-        return;
-    }
-    bool has_own_key = node->has_key_file && node->config.c.identity_path == NULL;
-    host->is_displaced = dbr_fs_is_displaced(node->fs);
-    if (has_own_key && dbr_fs_is_missing(node->fs, "identity.key")) {
-        host->missing_file = "identity.key";
-    } else if (dbr_fs_is_missing(node->fs, DBR_CLUSTER_FILE)) {
-        host->missing_file = DBR_CLUSTER_FILE;
-    }
-}
-
 void dbr_health_measure(debros_node *node)
 {
     struct dbr_host host = {.folder = node->fs != NULL ? node->fs->root : "",
@@ -145,11 +129,12 @@ void dbr_health_measure(debros_node *node)
     }
     dbr_backup_schedule_measure(&node->backup_schedule, &host, &backup_detail, now);
     measure_disks(node, &host);
-    look_at_folder(node, &host);
     dbr_mutex_lock(&node->completion.lock);
     host.pending = (uint32_t)node->completion.pending;
     dbr_mutex_unlock(&node->completion.lock);
     if (node->store != NULL) {
+        host.is_displaced = dbr_fs_is_displaced(node->fs);
+        dbr_next_start_measure(node, &host, now);
         dbr_store_view_pools(host.pools, node->store, dbr_core_access(node->core));
     }
     if (dbr_metrics_are_wanted(node->core)) {

@@ -16,6 +16,7 @@ runtime_sources = files(
   'lifecycle.c',
   'log_sink.c',
   'metrics.c',
+  'next_start.c',
   'node.c',
   'settings.c',
   'start.c',

@@ -20,6 +20,7 @@
 #include "runtime/known_keys.h"
 #include "runtime/workers/local_read.h"
 #include "runtime/log_sink.h"
+#include "runtime/next_start.h"
 #include "runtime/seal/seals.h"
 #include "runtime/workers/workers.h"
 #include "runtime/storage.h"
@@ -117,6 +118,7 @@ struct debros_node {
     struct dbr_core *core;
     struct dbr_workers workers;
     struct dbr_gauges gauges;
+    struct dbr_next_start next_start;
     struct dbr_seals seals;
     struct dbr_list finished; /* completed calls that will be published next */
     struct dbr_call *start_call;

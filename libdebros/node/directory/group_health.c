@@ -21,7 +21,7 @@ static const char *const texts[] = {
     [DBR_FAULT_LACKS_VOTER] = "lacks a voter: wait before you stop another member",
     [DBR_FAULT_NO_LEADER] = "has no leader, so its namespaces take no writes",
     [DBR_FAULT_NO_MAJORITY] =
-        "has no majority of its voters, so its namespaces take no writes",
+        "has no majority of voters that work, so its namespaces take no writes",
     [DBR_FAULT_AWAY] = "waits for its members: debros join --keep-groups"};
 
 struct assignments {
@@ -76,7 +76,8 @@ enum dbr_group_fault dbr_group_health_of_replica(const struct dbr_core *core,
     uint32_t voters = 0;
     struct dbr_quorum_faults faults = dbr_quorum_faults(group, now);
     dbr_quorum_count(group, &reachable, &voters, now);
-    if (2 * reachable <= voters || faults.is_stuck || faults.lacks_logs) {
+    if (2 * reachable <= voters || faults.is_stuck || faults.lacks_logs ||
+        dbr_group_is_unusable(group)) {
         return DBR_FAULT_NO_MAJORITY;
     }
     if (!dbr_group_leads(group) &&

@@ -258,7 +258,7 @@ static struct dbr_buf list_replicas(const struct dbr_core *core, dbr_time now)
     struct dbr_consensus_status status;
     for (const struct dbr_group *group = dbr_groups_next(core, core->group);
          group != NULL; group = dbr_groups_next(core, group)) {
-        if (dbr_group_has_replica(group)) {
+        if (dbr_group_has_replica(group) || dbr_group_is_unusable(group)) {
             dbr_group_raft_status(group, &status);
             const struct dbr_group_row row = {
                 dbr_group_id(group), dbr_group_health_of_replica(core, group, now),

@@ -121,6 +121,11 @@ static void explain(char out[DBR_HOPELESS_SIZE], const struct dbr_group *group)
                        "this group does not serve it, so do not drop the namespace: see "
                        "`debros cluster verify %.*s`",
                        parent, ns);
+    } else if (group->config.id != 0) {
+        (void)snprintf(next, sizeof(next),
+                       "restart this member; if that does not help, stop the members, "
+                       "move the folders of this group away and keep them, start the "
+                       "members, and ask `debros cluster doctor`");
     }
     (void)snprintf(out, DBR_HOPELESS_SIZE,
                    "no replica can repair db/%s.db: %s%s; %s:", ns,
@@ -336,7 +341,9 @@ static void take_damage(struct dbr_group *group, const struct dbr_damage *damage
     tell(group, repair->is_hopeless && !is_new, now);
     dbr_consensus_status(group->consensus, &status);
     repair->is_alone = is_alone(group, &status);
-    if (dbr_group_lacks_system(group) && !damage->can_resume && repair->is_alone) {
+    /* A group above 0 does not end the node, which still serves the other groups. */
+    if (group->config.id == 0 && dbr_group_lacks_system(group) && !damage->can_resume &&
+        repair->is_alone) {
         dbr_group_fail(group, DEBROS_EIO,
                        "%s; no other server can repair db/_system.db: restore this "
                        "folder from a copy",

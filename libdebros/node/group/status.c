@@ -176,6 +176,17 @@ bool dbr_group_lacks_system(const struct dbr_group *group)
     return damage->n_differing > 0 && strcmp(damage->ns, DBR_SQL_SYSTEM_NAMESPACE) == 0;
 }
 
+bool dbr_group_is_unusable(const struct dbr_group *group)
+{
+    struct dbr_consensus_status status;
+    if (!dbr_group_lacks_system(group) || !group->repair.has_no_source) {
+        return false;
+    }
+    dbr_group_raft_status(group, &status);
+    return status.leader == 0 || status.role == DBR_CONSENSUS_LEADER ||
+           (dbr_faults_of(group->consensus, status.leader) & DBR_FAULT_SYSTEM) != 0;
+}
+
 bool dbr_group_may_lack_system(const struct dbr_group *group)
 {
     return !dbr_level_is_set(group->feature_level.used) &&

@@ -93,6 +93,8 @@ bool dbr_group_is_replaced(const struct dbr_group *group);
 bool dbr_group_has_rows(const struct dbr_group *group);
 /* Its _system differs (command/damage.h), so the replica can tell nothing. */
 bool dbr_group_lacks_system(const struct dbr_group *group);
+/* And no leader has a good one, so the group serves no request. */
+bool dbr_group_is_unusable(const struct dbr_group *group);
 /* The start has found a fault and no feature level. The first job will tell more. */
 bool dbr_group_may_lack_system(const struct dbr_group *group);
 /* This node is in the group, and its _system has rows. False on a client. */

@@ -158,7 +158,7 @@ int dbr_health_view(const struct dbr_core *core, struct dbr_request *request,
     dbr_health_check_bootstrap(&v);
     dbr_health_check_replica(&v);
     check_other_replicas(&v);
-    dbr_health_check_missing_file(&v);
+    dbr_health_check_next_start(&v);
     dbr_health_check_repairs(&v);
     dbr_health_check_voters(&v);
     dbr_health_check_clocks(&v);

@@ -16,7 +16,8 @@ struct dbr_host {
     int log_short_of;          /* DEBROS_E* */
     uint64_t apply_waits_ms;   /* the databases cannot be written; 0: they can */
     const char *apply_detail;  /* the reason */
-    const char *missing_file;  /* static; a start needs it. NULL: none */
+    const char *bad_file;      /* it would stop the next start. NULL: none */
+    bool cannot_start;         /* it would stop more than one replica */
     bool is_displaced;         /* another folder has the name of the data folder */
     bool lacks_memory_limit;   /* SQLite does not use our allocator */
     bool makes_backups;

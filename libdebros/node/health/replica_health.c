@@ -5,6 +5,7 @@
 #include "access/partitions.h"
 #include "base/check.h"
 #include "cluster/members/duplicate_identity.h"
+#include "directory/group_health.h"
 #include "frame/frame.h"
 #include "frame/group_table.h"
 #include "frame/groups.h"
@@ -253,7 +254,7 @@ static bool may_see(const struct dbr_checks *v, const char *ns)
                              dbr_partition_parent(dbr_bytes_str(ns))) != 0;
 }
 
-void dbr_health_check_missing_file(struct dbr_checks *v)
+void dbr_health_check_next_start(struct dbr_checks *v)
 {
     struct dbr_short_ids self = {.text = ""};
     char id[DBR_PEER_ID_TEXT_SIZE];
@@ -261,18 +262,44 @@ void dbr_health_check_missing_file(struct dbr_checks *v)
     for (size_t i = 0; i < v->n; i++) {
         has_worse = has_worse || strcmp(v->checks[i].name, "replica") == 0;
     }
-    if (v->host->missing_file == NULL || has_worse) {
+    if (v->host->bad_file == NULL || has_worse) {
         return;
     }
     dbr_short_ids_add(v, &self, dbr_peer_id_text(&v->core->self, id));
     dbr_checks_add(v, "replica", "faults", 1, 0);
     dbr_checks_judge(v, DEBROS_DEGRADED,
-                     "on this member, %s: %s was deleted, so it cannot start again: keep "
-                     "it running, and put the file back, or replace this member",
-                     self.text, v->host->missing_file);
+                     "on this member, %s: %s was deleted or changed, so the next start "
+                     "would fail: keep it running, and put the file back, or replace "
+                     "this member",
+                     self.text, v->host->bad_file);
 }
 
-/* Never unhealthy: the other namespaces work, so a proxy must not avoid this member. */
+/* Each group needs a majority without the replicas that have lost their logs. */
+static bool may_restart(const struct dbr_checks *v)
+{
+    bool may = v->group != v->core->group && !v->host->cannot_start;
+    DBR_FOREACH_GROUP(group, v->core)
+    {
+        struct dbr_replica_status replica;
+        dbr_group_replica_status(group, &replica);
+        may = may &&
+              (!replica.disk->lacks_log ||
+               dbr_group_health_of_replica(v->core, group, v->now) < DBR_FAULT_NO_LEADER);
+    }
+    return may;
+}
+
+static const char *advise_on_lost_log(const struct dbr_checks *v)
+{
+    if (may_restart(v)) {
+        return "make backups, and restart this member: it gets a new replica";
+    }
+    return "keep it running, and make backups; then remove it with `debros cluster "
+           "remove --wait` (if it is alone, join another member first), and let it "
+           "join again with an empty folder";
+}
+
+/* While other namespaces work, a proxy must not avoid this member. */
 void dbr_health_check_replica(struct dbr_checks *v)
 {
     const struct dbr_damage *damage = v->replica.damage;
@@ -298,9 +325,7 @@ void dbr_health_check_replica(struct dbr_checks *v)
                  "make backups, and replace it";
     } else if (lacks_log && !damage->has_fork) {
         what = "the files in log/ were deleted or damaged, so it cannot start again";
-        advice = "keep it running, and make backups; then remove it with `debros cluster "
-                 "remove --wait` (if it is alone, join another member first), and let it "
-                 "join again with an empty folder";
+        advice = advise_on_lost_log(v);
     } else if (what[0] == '\0') {
         what = "a leader has written to a wrong copy of a database";
         advice = "the earlier data is in " DBR_FORKED_FOLDER "/: restore it, and then "
@@ -313,8 +338,9 @@ void dbr_health_check_replica(struct dbr_checks *v)
     }
     dbr_short_ids_add(v, &self, dbr_peer_id_text(&v->core->self, id));
     dbr_checks_add(v, "replica", "faults", n > 0 ? n : 1, 0);
-    dbr_checks_judge(v, DEBROS_DEGRADED, "on this member, %s: %s; %s", self.text, what,
-                     advice);
+    dbr_checks_judge(v,
+                     dbr_group_is_unusable(v->group) ? DEBROS_UNHEALTHY : DEBROS_DEGRADED,
+                     "on this member, %s: %s; %s", self.text, what, advice);
 }
 
 void dbr_health_check_repairs(struct dbr_checks *v)

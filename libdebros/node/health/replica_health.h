@@ -11,7 +11,7 @@ void dbr_health_check_schema(struct dbr_checks *v);
 void dbr_health_check_copies(struct dbr_checks *v);
 void dbr_health_check_replica(struct dbr_checks *v);
 /* The same check, if no replica has given it. */
-void dbr_health_check_missing_file(struct dbr_checks *v);
+void dbr_health_check_next_start(struct dbr_checks *v);
 void dbr_health_check_repairs(struct dbr_checks *v);
 
 #endif

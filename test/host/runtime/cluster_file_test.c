@@ -51,7 +51,7 @@ static void assert_damaged(const char *content, const char *why)
 static void damage_is_named(void **state)
 {
     (void)state;
-    assert_damaged("", "cluster.json' is damaged");
+    assert_damaged("", "cluster.json' is damaged: it is empty");
     assert_damaged("[1, 2]", "cluster_id is not 32 hex digits");
     assert_damaged("{\"cluster_id\": \"00\"}", "cluster_id is not 32 hex digits");
     assert_damaged("{\"cluster_id\": \"zz0000000000000000000000000000zz\"}",

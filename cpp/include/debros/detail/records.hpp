@@ -294,6 +294,8 @@ struct SurveyGroup {
     std::uint32_t voters_up{};
     // The best first: by term, then by index.
     std::vector<SurveyReplica> replicas{};
+    // Its leader takes no writes: files are lost, or disks hang.
+    bool is_blocked{};
 };
 
 // What one member last knew, and who answers it now.
@@ -885,6 +887,7 @@ inline SurveyGroup from_c(const debros_survey_group &r)
         r.voters,
         r.voters_up,
         list<SurveyReplica>(r.replicas, r.n_replicas, from_c),
+        r.is_blocked,
     };
 }
 

@@ -9,7 +9,9 @@
 #include "transfer/want.h"
 #include "vfs/repair.h"
 
-#define GOOD_RUN 16U /* pages that end the search beside a damaged one */
+#define GOOD_RUN 16U  /* pages that end the search beside a damaged one */
+#define LOOK_MS  900U /* a little less than the time between two idle jobs */
+#define PER_LOOK 2U   /* databases; a store can have thousands */
 
 /* The first one behind `name`. The applier opens an idle one before its repair. */
 static struct dbr_namespace *find_damaged(struct dbr_store *store, const char *name)
@@ -256,6 +258,41 @@ static int scrub(struct dbr_store *store, struct dbr_bulk_job *job)
     bool may_skip = job->done || job->differs || err != 0;
     name_of(job->next_ns, may_skip ? dbr_namespace_after(store, ns->name) : NULL);
     return job->done ? 0 : err;
+}
+
+static bool has_lost_files(struct dbr_fs *fs, struct dbr_namespace *ns)
+{
+    const struct dbr_checksums *expected = &ns->checks.checksums;
+    struct dbr_page_repair r;
+    uint64_t size = 0;
+    if (!ns->is_idle) {
+        (void)dbr_page_repair_open(&r, &ns->checks);
+        (void)dbr_page_repair_close(&r);
+    } else if (dbr_fs_size_of(fs, expected->database, &size) == 0 &&
+               size / DBR_PAGE_SIZE < expected->n_pages) {
+        dbr_checks_lose(&ns->checks);
+    }
+    return atomic_load(&ns->checks.is_lost);
+}
+
+bool dbr_repair_look_at_files(struct dbr_store *store)
+{
+    const struct dbr_store_config *config = &store->config;
+    int64_t now_ms = config->now_ms != NULL ? config->now_ms(config->clock_data) : 0;
+    bool has_loss = false;
+    if (!store->ready || (uint64_t)(now_ms - store->looked_ms) < LOOK_MS) {
+        return false;
+    }
+    store->looked_ms = now_ms;
+    for (size_t i = 0; i < PER_LOOK; i++) {
+        struct dbr_namespace *ns = dbr_namespace_after(store, store->looked_at);
+        ns = ns != NULL ? ns : dbr_namespace_after(store, "");
+        name_of(store->looked_at, ns);
+        if (ns != NULL && has_files(ns) && !ns->differs && ns->hold == NULL) {
+            has_loss = has_lost_files(store->fs, ns) || has_loss;
+        }
+    }
+    return has_loss;
 }
 
 bool dbr_repair_jobs_run(struct dbr_store *store, struct dbr_bulk_job *job)

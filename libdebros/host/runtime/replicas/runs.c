@@ -69,6 +69,15 @@ int dbr_replica_runs_check(struct dbr_fs *fs, debros_detail *detail)
                      fs->root);
 }
 
+bool dbr_replica_runs_is_old(char out[DBR_PATH_MAX], struct dbr_fs *fs, uint32_t group,
+                             uint64_t number)
+{
+    struct counts counts;
+    read_counts(&counts, fs, group, number);
+    dbr_path_format(out, "%s", counts.path);
+    return counts.is_old;
+}
+
 static int stop(struct dbr_replica_info *info, struct dbr_fs *fs,
                 const struct dbr_logger *logger, debros_detail *detail)
 {

@@ -17,6 +17,9 @@
 
 /* Before the log of group 0 is opened. EIO: it is old. */
 int dbr_replica_runs_check(struct dbr_fs *fs, debros_detail *detail);
+/* For a log that is open. `out` gets the path of its count. */
+bool dbr_replica_runs_is_old(char out[DBR_PATH_MAX], struct dbr_fs *fs, uint32_t group,
+                             uint64_t number);
 /* At the start of a member: stops the old replicas for ever, and counts for all others.
  * An error means that one could not be marked as stopped. */
 int dbr_replica_runs_begin(struct dbr_replica_folders *folders, struct dbr_fs *fs,

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "directory/group_health.h"
 #include "directory/state.h"
 #include "frame/frame.h"
 #include "frame/groups.h"
@@ -84,6 +85,9 @@ static void report_log(debros_survey_group *out, struct facts *f,
                                  .leader = dbr_group_leads(group) ? self : leader,
                                  .replicas = rows,
                                  .n_replicas = 1};
+    out->is_blocked = dbr_group_leads(group) &&
+                      dbr_group_health_of_replica(f->core, group, f->core->now) ==
+                          DBR_FAULT_NO_MAJORITY;
     rows[0] = (debros_survey_replica){
         .member = self,
         .number = out->id != 0 ? raft.id : 0,

@@ -261,6 +261,12 @@ static void merge_group(debros_survey_group *out, debros_survey_replica *replica
             ? *rows->from
             : (debros_survey_group){.id = rows->group, .state = "unlisted", .names = ""};
     out->leader = led != NULL ? led->leader : "";
+    for (const struct row *row = rows; row < rows + n; row++) {
+        if (row->source == OWN && row->from != NULL &&
+            strcmp(row->replica.member, out->leader) == 0) {
+            out->is_blocked = out->is_blocked || row->from->is_blocked;
+        }
+    }
     out->replicas = replicas;
     out->n_replicas = merge_replicas(replicas, rows, n);
     for (size_t i = 0; i < out->n_replicas; i++) {

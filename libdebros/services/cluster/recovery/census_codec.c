@@ -61,6 +61,7 @@ static void put_group(DbrPb__CensusGroup *pb, struct memory *m,
     pb->names = dbr_proto_text(from->names);
     pb->voters = from->voters;
     pb->voters_up = from->voters_up;
+    pb->is_blocked = from->is_blocked;
     pb->replicas = (DbrPb__CensusReplica **)make(m, from->n_replicas, sizeof(void *));
     for (size_t i = 0; !m->failed && i < from->n_replicas; i++) {
         put_replica(&replicas[i], &from->replicas[i]);
@@ -159,7 +160,8 @@ static debros_survey_group get_group(struct memory *m, const DbrPb__CensusGroup 
                                  .voters = pb->voters,
                                  .voters_up = pb->voters_up,
                                  .replicas = replicas,
-                                 .n_replicas = pb->n_replicas};
+                                 .n_replicas = pb->n_replicas,
+                                 .is_blocked = pb->is_blocked};
 }
 
 static const debros_survey *get_survey(struct memory *m, const DbrPb__Census *pb)

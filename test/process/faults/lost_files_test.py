@@ -1,0 +1,171 @@
+"""A member that runs has lost files, and says so. See also test/soak/folder_faults.py."""
+
+import json
+import shutil
+from pathlib import Path
+
+from harness import run, soak
+from nodes import NodesCase, PoorNodes, eventually, main
+
+
+class Case(NodesCase):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.cluster.json(1, "ns", "create", "own", "--group", "new")
+        cls.cluster.query(1, "CREATE TABLE t(a)", "-n", "own", "--timeout", "60s")
+
+    def setUp(self):
+        for n in self.cluster.numbers():
+            eventually(self.has_health, n, 0)
+
+    def path(self, n, pattern):
+        (found,) = Path(self.cluster.dir(n)).glob(pattern)
+        return found
+
+    def has_health(self, n, code, words=""):
+        done = self.cluster.run(n, "health")
+        self.assertEqual(done.returncode, code, done.stdout)
+        self.assertIn(words, done.stdout)
+        return True
+
+    def has_blocked_group(self):
+        done = self.cluster.run(1, "cluster", "doctor", "-o", "json", "--wait", "1ms")
+        findings = [(x["code"], x["group"]) for x in json.loads(done.stdout)["findings"]]
+        self.assertIn(("blocked", 1), findings)
+        return done.returncode == 1
+
+
+class FilesOfTheStart(Case):
+    nodes = 1
+
+    def change(self, pattern, data):
+        path = self.path(1, pattern)
+        good = path.read_bytes()
+        name = path.relative_to(self.cluster.dir(1))
+        path.unlink() if data is None else path.write_bytes(data)
+        eventually(self.has_health, 1, 5, f"{name} was deleted or changed", timeout=20)
+        path.write_bytes(good)
+        eventually(self.has_health, 1, 0)
+
+    def test_another_key(self):
+        self.change("identity.key", self.path(1, "operator.key").read_bytes())
+
+    @soak
+    def test_the_file_of_another_cluster(self):
+        other = json.loads(self.path(1, "cluster.json").read_text()) | {"cluster_id": "1" * 32}
+        self.change("cluster.json", json.dumps(other).encode())
+
+    @soak
+    def test_empty_files(self):
+        for name in ("identity.key", "cluster.json", "groups/made"):
+            self.change(name, b"")
+
+    @soak
+    def test_counts_of_runs(self):
+        for pattern in ("log/runs", "groups/1-*/log/runs"):
+            self.change(pattern, None)
+
+
+class LogOfTheOnlyReplica(Case):
+    nodes = 1
+
+    def test_the_doctor_finds_the_outage(self):
+        self.path(1, "groups/1-*/log/vote").unlink()
+        eventually(self.has_blocked_group, timeout=20)
+        self.has_health(1, 1, "join another member first")
+
+
+@soak
+class TablesOfTheOnlyReplica(Case):
+    nodes = 1
+
+    def test_the_other_groups_go_on_and_the_advice_brings_the_rows_back(self):
+        self.cluster.query(1, "INSERT INTO t VALUES (zeroblob(900000))", "-n", "own")
+        self.cluster.stop()
+        recover = ("cluster", "recover", "--data-dir", self.cluster.dir(1))
+        run(*recover, "--force").check_returncode()  # the logs forget their beginning
+        self.cluster.start()
+        self.setUp()
+        self.path(1, "groups/1-*/db/_system.db").unlink()
+        for _ in range(2):
+            eventually(self.has_blocked_group, timeout=20)
+            eventually(self.has_health, 1, 1, "move the folders of this group", timeout=60)
+            self.assertTrue(self.cluster.writes(1))
+            self.cluster.stop()
+            self.cluster.start()
+        self.cluster.stop()
+        moved = self.path(1, "groups/1-*/").rename(Path(self.folder, "moved"))
+        self.cluster.start()
+        eventually(lambda: "1 --empty" in self.cluster.run(1, "cluster", "doctor").stdout)
+        self.cluster.stop()
+        run(*recover, "--group", "1", "--empty").check_returncode()
+        self.cluster.start()
+        self.setUp()
+        self.cluster.run(1, "restore", "-n", "own", moved / "db/own.db").check_returncode()
+        self.assertEqual(self.cluster.cell(1, "SELECT length(a) FROM t", "-n", "own"), 900000)
+
+
+@soak
+class IdleDatabases(Case):
+    nodes = 1
+    kind = PoorNodes
+
+    def test_empty_files_are_found(self):
+        self.cluster.json(1, "ns", "create", "keys", "--partitions", "128")
+        self.cluster.stop()
+        self.cluster.start()
+        self.setUp()
+        files = Path(self.cluster.dir(1)).glob("**/db/keys~*.db")
+        idle = [path for path in files if not path.with_suffix(".db-wal").exists()]
+        self.assertGreater(len(idle), 64)
+        for path in idle:
+            path.write_bytes(b"")
+        eventually(self.has_health, 1, 5, "db/keys~", timeout=60)
+
+
+@soak
+class OneOfThree(Case):
+    def test_a_database_returns_without_any_request(self):
+        for pattern in ("db/default.db", "db/default.db-wal", "groups/1-*/db/own.db"):
+            path = self.path(3, pattern)
+            path.unlink()
+            eventually(path.exists, timeout=30)
+            eventually(self.has_health, 3, 0)
+
+    def test_writes_to_another_database_do_not_hide_the_loss(self):
+        path = self.path(1, "db/default.db")
+        self.cluster.json(1, "ns", "create", "busy")
+        path.unlink()
+
+        def returns():
+            self.cluster.json(1, "kv", "put", "k", "v", "-n", "busy")
+            return path.exists()
+
+        eventually(returns, timeout=30)
+
+    def test_a_restart_replaces_a_replica_without_its_log(self):
+        shutil.rmtree(self.path(2, "groups/1-*/log"))
+        eventually(self.has_health, 2, 5, "restart this member", timeout=20)
+        key = self.path(2, "identity.key")
+        away = key.rename(key.with_name("away"))
+        eventually(self.has_health, 2, 5, "keep it running", timeout=20)
+        away.rename(key)
+        self.cluster.processes[2].stop()
+        self.cluster.start(2)
+        eventually(self.has_health, 2, 0)
+
+
+@soak
+class AllThree(Case):
+    def test_a_group_without_its_tables_is_an_outage(self):
+        for n in self.cluster.numbers():
+            self.path(n, "groups/1-*/db/_system.db").unlink()
+        eventually(self.has_blocked_group, timeout=60)
+        for n in self.cluster.numbers():
+            eventually(self.has_health, n, 1, timeout=60)
+        self.assertTrue(self.cluster.writes(1))
+
+
+if __name__ == "__main__":
+    main()
