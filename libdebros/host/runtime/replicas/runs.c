@@ -27,17 +27,23 @@ static void name_copy(char out[DBR_PATH_MAX], uint32_t group, uint64_t number)
     }
 }
 
+static void name_own(char out[DBR_PATH_MAX], const char *file, uint32_t group,
+                     uint64_t number)
+{
+    char folder[DBR_PATH_MAX];
+    if (group == 0) {
+        dbr_path_format(out, "%s", file);
+    } else {
+        dbr_replica_folder_path(folder, group, number);
+        dbr_path_format(out, "%s/%s", folder, file);
+    }
+}
+
 /* A damaged file says nothing. A missing one was not there when the copy was made. */
 static void read_counts(struct counts *out, struct dbr_fs *fs, uint32_t group,
                         uint64_t number)
 {
-    char folder[DBR_PATH_MAX];
-    if (group == 0) {
-        dbr_path_format(out->path, RUNS_FILE);
-    } else {
-        dbr_replica_folder_path(folder, group, number);
-        dbr_path_format(out->path, "%s/" RUNS_FILE, folder);
-    }
+    name_own(out->path, RUNS_FILE, group, number);
     name_copy(out->copy_path, group, number);
     uint64_t own = 0;
     uint64_t copy = 0;
@@ -73,9 +79,11 @@ bool dbr_replica_runs_is_old(char out[DBR_PATH_MAX], struct dbr_fs *fs, uint32_t
                              uint64_t number)
 {
     struct counts counts;
+    char vote[DBR_PATH_MAX];
     read_counts(&counts, fs, group, number);
+    name_own(vote, DBR_LOG_VOTE_PATH, group, number);
     dbr_path_format(out, "%s", counts.path);
-    return counts.is_old;
+    return counts.is_old && !dbr_fs_is_missing(fs, vote);
 }
 
 static int stop(struct dbr_replica_info *info, struct dbr_fs *fs,

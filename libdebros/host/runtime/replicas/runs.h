@@ -17,7 +17,8 @@
 
 /* Before the log of group 0 is opened. EIO: it is old. */
 int dbr_replica_runs_check(struct dbr_fs *fs, debros_detail *detail);
-/* For a log that is open. `out` gets the path of its count. */
+/* For a log that is open. `out` gets the path of its count. False if the whole log was
+ * deleted: dbr_log_look() reports that. */
 bool dbr_replica_runs_is_old(char out[DBR_PATH_MAX], struct dbr_fs *fs, uint32_t group,
                              uint64_t number);
 /* At the start of a member: stops the old replicas for ever, and counts for all others.
