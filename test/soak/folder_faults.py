@@ -9,6 +9,7 @@ back. Then this must hold, with the exceptions of the manual for a cluster of on
 - no process ends by itself, and a start that is refused says why;
 - no answer lacks an acknowledged row, and two other members go on with all rows;
 - a member that calls itself healthy answers, and can start again;
+- a restart that `health` advises works;
 - one of three members that starts again becomes healthy;
 - `health` and `doctor` report an outage if a group takes no write at all.
 
@@ -271,7 +272,7 @@ class Trial:
         how = self.dice.choice(("pause", "pause", "stop", "kill"))
         self.stop(how)
         is_plain = self.change_files()
-        is_healthy = False
+        is_healthy = advises_restart = False
         if how == "pause":
             self.go_on(how)
             if self.away.exists():
@@ -281,10 +282,13 @@ class Trial:
                 self.story.append("requests")
                 self.check_member()
             is_healthy = self.wait_for_notice()
+            said = self.cluster.run(self.victim, "health").stdout
+            advises_restart = "restart this member" in said
             self.story.append("healthy" if is_healthy else "not healthy")
             self.stop(self.dice.choice(("stop", "kill")))
         if not self.start():
             assert not is_healthy, "a healthy member cannot start again"
+            assert not advises_restart, "health has advised a restart that fails"
             self.check_others()
             return
         self.check_member()

@@ -90,6 +90,8 @@ void dbr_disk_part_measured(struct dbr_group *group, const struct dbr_disk *disk
         tell_operator(group, disk);
     }
     group->config.commons->owed += disk->owed - group->disk.measured.owed;
+    group->config.commons->n_lost_logs += disk->lacks_log;
+    group->config.commons->n_lost_logs -= group->disk.measured.lacks_log;
     group->disk.measured = *disk;
     group->disk.measure_at = dbr_time_add(now, DBR_DISK_MEASURE_MS);
     dbr_disk_part_tell(group);

@@ -94,6 +94,7 @@ void dbr_group_destroy(struct dbr_group *group)
     struct dbr_group_commons *commons = group->config.commons;
     commons->n_replicas -= group->consensus != NULL;
     commons->owed -= group->disk.measured.owed;
+    commons->n_lost_logs -= group->disk.measured.lacks_log;
     commons->n_unreadable -= group->applier.unreadable.n > 0;
     dbr_streams_finish(group);
     dbr_transfer_destroy(group->transfer);

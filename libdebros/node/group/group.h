@@ -30,6 +30,7 @@ struct dbr_group_commons {
     struct dbr_group_stream *streams; /* see streams.h */
     uint32_t n_replicas;              /* on the disk of the node; see disk.h */
     uint64_t owed;                    /* the sum of their dbr_disk.owed */
+    uint32_t n_lost_logs;             /* those whose log has lost a file */
     uint32_t n_unreadable;            /* those with a schema that SQLite cannot read */
     uint32_t n_senders;               /* of snapshots: they share the rate */
     dbr_time archive_read_at;         /* that rate allows its next pages then */

@@ -110,6 +110,10 @@ static void explain(char out[DBR_HOPELESS_SIZE], const struct dbr_group *group)
     } else if (!group->repair.is_final) {
         (void)snprintf(next, sizeof(next),
                        "one may be cut off: wait 30 s, and see `debros cluster verify`");
+    } else if (group->config.commons->n_lost_logs > 0) {
+        (void)snprintf(next, sizeof(next),
+                       "do not stop this member, because it has lost files in log/ too: "
+                       "back up the other namespaces, and see `debros health`");
     } else if (surely_holds(group, ns)) {
         (void)snprintf(
             next, sizeof(next),
@@ -345,8 +349,9 @@ static void take_damage(struct dbr_group *group, const struct dbr_damage *damage
     if (group->config.id == 0 && dbr_group_lacks_system(group) && !damage->can_resume &&
         repair->is_alone) {
         dbr_group_fail(group, DEBROS_EIO,
-                       "%s; no other server can repair db/_system.db: restore this "
-                       "folder from a copy",
+                       "%s; no other server can repair db/_system.db: start this member "
+                       "again, because its log may rebuild the file; if that has "
+                       "failed, restore backups into a new cluster",
                        damage->what);
     }
 }

@@ -1,6 +1,7 @@
 #include "health/replica_health.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 
 #include "access/partitions.h"
 #include "base/check.h"
@@ -308,6 +309,7 @@ void dbr_health_check_replica(struct dbr_checks *v)
     const char *advice = v->replica.advice;
     struct dbr_short_ids self = {.text = ""};
     char id[DBR_PEER_ID_TEXT_SIZE];
+    char words[DBR_CHECK_REASON_SIZE / 2];
     bool lacks_log = v->replica.disk->lacks_log;
     if (n == 0 && what[0] == '\0' && !damage->has_fork && !lacks_log &&
         !v->host->is_displaced) {
@@ -335,6 +337,12 @@ void dbr_health_check_replica(struct dbr_checks *v)
         advice = "a key with a role for * sees which one";
     } else if (advice[0] == '\0') {
         advice = "it repairs itself from the other replicas: keep all members running";
+    } else if (v->host->cannot_start) { /* the advice of a repair can be a restart */
+        (void)snprintf(words, sizeof(words),
+                       "%s was deleted or changed too: keep this member running, and put "
+                       "the file back",
+                       v->host->bad_file);
+        advice = words;
     }
     dbr_short_ids_add(v, &self, dbr_peer_id_text(&v->core->self, id));
     dbr_checks_add(v, "replica", "faults", n > 0 ? n : 1, 0);

@@ -107,6 +107,24 @@ class TablesOfTheOnlyReplica(Case):
 
 
 @soak
+class TwoLosses(Case):
+    nodes = 1
+
+    def test_no_restart_is_advised_if_it_would_fail(self):
+        def advises(words):
+            return words in self.cluster.run(1, "query", "SELECT * FROM load").stderr
+
+        self.cluster.stop()
+        self.cluster.start()
+        self.path(1, "db/default.db").unlink()
+        eventually(advises, "restart this member", timeout=30)
+        self.path(1, "identity.key").unlink()
+        eventually(self.has_health, 1, 5, "identity.key was deleted", timeout=20)
+        self.path(1, "groups/1-*/log/vote").unlink()
+        eventually(advises, "do not stop this member", timeout=30)
+
+
+@soak
 class IdleDatabases(Case):
     nodes = 1
     kind = PoorNodes
@@ -163,7 +181,7 @@ class AllThree(Case):
             self.path(n, "groups/1-*/db/_system.db").unlink()
         eventually(self.has_blocked_group, timeout=60)
         for n in self.cluster.numbers():
-            eventually(self.has_health, n, 1, timeout=60)
+            eventually(self.has_health, n, 1, "move the folders of this group", timeout=60)
         self.assertTrue(self.cluster.writes(1))
 
 
