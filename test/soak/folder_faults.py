@@ -220,7 +220,7 @@ class Trial:
         names = set(map(str, paths))
         if self.cluster.nodes == 1:
             is_unseen = not self.has_restarted or names >= {"db", "log"}
-            has_log = any(x.name in ("log", "groups") or x.match("groups/*") for x in paths)
+            has_log = any(x.name in ("log", "groups") or x.match("groups/*-*") for x in paths)
             self.may_lose = change in (overwrite, replace) and has_log and is_unseen
             self.may_end = any(x == "db" or x.startswith("db/_system") for x in names)
         has_wal = any(path.suffix == ".db-wal" for path in paths)
@@ -271,14 +271,14 @@ class Trial:
         self.begin()
         how = self.dice.choice(("pause", "pause", "stop", "kill"))
         self.stop(how)
-        is_plain = self.change_files()
+        is_seen_while_idle = self.change_files()
         is_healthy = advises_restart = False
         if how == "pause":
             self.go_on(how)
             if self.away.exists():
                 time.sleep(self.dice.choice((1, 4)))
                 move(self.away, self.folder)
-            if not is_plain or self.dice.choice((False, True)):
+            if not is_seen_while_idle or self.dice.choice((False, True)):
                 self.story.append("requests")
                 self.check_member()
             is_healthy = self.wait_for_notice()

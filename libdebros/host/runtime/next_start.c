@@ -57,8 +57,8 @@ static const char *find_bad_file(debros_node *node)
     for (size_t i = 0; i < dbr_workers_count(node); i++) {
         const struct dbr_replica_workers *replica = dbr_workers_at(node, i);
         uint32_t group = atomic_load(&replica->group);
-        bool runs = i == 0 || (group != 0 && !atomic_load(&replica->is_closing));
-        if (runs &&
+        bool is_open = i == 0 || (group != 0 && !atomic_load(&replica->is_closing));
+        if (is_open &&
             dbr_replica_runs_is_old(next->path, node->fs, group, replica->number)) {
             next->is_of_replica = i != 0;
             return next->path;

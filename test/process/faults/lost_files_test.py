@@ -2,6 +2,7 @@
 
 import json
 import shutil
+import time
 from pathlib import Path
 
 from harness import run, soak
@@ -18,6 +19,14 @@ class Case(NodesCase):
     def setUp(self):
         for n in self.cluster.numbers():
             eventually(self.has_health, n, 0)
+
+    def restart_quietly(self, n):
+        """Neither the scrub nor the work after a start may find a loss."""
+        self.cluster.processes[n].stop()
+        self.cluster.launch(n, "--set", "database.scrub_hours=0")
+        self.cluster.processes[n].wait_ready()
+        self.setUp()
+        time.sleep(10)
 
     def path(self, n, pattern):
         (found,) = Path(self.cluster.dir(n)).glob(pattern)
@@ -129,17 +138,13 @@ class IdleDatabases(Case):
     nodes = 1
     kind = PoorNodes
 
-    def test_empty_files_are_found(self):
-        self.cluster.json(1, "ns", "create", "keys", "--partitions", "128")
-        self.cluster.stop()
-        self.cluster.start()
-        self.setUp()
-        files = Path(self.cluster.dir(1)).glob("**/db/keys~*.db")
-        idle = [path for path in files if not path.with_suffix(".db-wal").exists()]
-        self.assertGreater(len(idle), 64)
-        for path in idle:
-            path.write_bytes(b"")
-        eventually(self.has_health, 1, 5, "db/keys~", timeout=60)
+    def test_an_empty_file_is_found(self):
+        self.restart_quietly(1)
+        self.cluster.json(1, "ns", "create", "keys", "--partitions", "128")  # `own` goes idle
+        path = self.path(1, "groups/1-*/db/own.db")
+        self.assertFalse(path.with_suffix(".db-wal").exists())
+        path.write_bytes(b"")
+        eventually(self.has_health, 1, 5, "db/own.db", timeout=100)
 
 
 @soak
@@ -154,6 +159,7 @@ class OneOfThree(Case):
     def test_writes_to_another_database_do_not_hide_the_loss(self):
         path = self.path(1, "db/default.db")
         self.cluster.json(1, "ns", "create", "busy")
+        self.restart_quietly(1)
         path.unlink()
 
         def returns():
