@@ -1,5 +1,5 @@
 project('libdebros', 'c', 'cpp',
-  version: '0.10.53',
+  version: '0.10.54',
   license: 'MIT',
   meson_version: '>=1.0.0',
   default_options: ['c_std=c11', 'cpp_std=c++17', 'warning_level=2',

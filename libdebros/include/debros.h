@@ -73,7 +73,7 @@ extern "C" {
 
 /* ---- Version ------------------------------------------------------------- */
 
-#define DEBROS_VERSION "0.10.53"
+#define DEBROS_VERSION "0.10.54"
 
 /* The version of the linked library, a static string. */
 DEBROS_API const char *debros_version(void);

@@ -6,17 +6,17 @@ import itertools
 import os
 import sqlite3
 import tempfile
-import time
 import unittest
 
 import debros
 import package_test
 from package_test import setUpModule, soak  # noqa: F401  the same node
 
+MARKER = "SELECT count(*) FROM sqlite_schema WHERE name = 'restore_is_not_finished'"
+
 
 def write(target: debros.Namespace, key: str, *_: int) -> None:
-    marker = "SELECT count(*) FROM sqlite_schema WHERE name = 'restore_is_not_finished'"
-    if target.fetch_value(marker) and target.kv.get(key) is None:
+    if target.fetch_value(MARKER) and target.kv.get(key) is None:
         target.kv.put(key, "mine")
 
 
@@ -136,23 +136,68 @@ class Lives(unittest.TestCase):
         for path, tables in itertools.product((plain, self.path), ([], ["t"])):
             self.restore_beside_another(path, tables)
 
-    def test_no_key_goes_into_the_next_namespace_after_a_pause(self):
-        def pause():
-            time.sleep(1.1)  # between two checks of the life
-            self.begin_again()
 
-        def pause_after_a_key(*_):
-            if self.db.show_namespace("lives").keys > 0:
-                once()
+class KeysOnTheirWay(unittest.TestCase):
+    """Something happens to the namespace at one step of a restore of its keys."""
 
-        for n in range(24):
-            self.target.kv.put(f"k{n}", bytes(600_000))
-        self.target.backup(self.path)
-        self.begin_again()
-        once = AtStep(1, pause)
-        with self.assertRaisesRegex(debros.ConflictError, "dropped meanwhile"):
-            self.target.restore(self.path, progress=pause_after_a_key)
-        self.assertEqual(self.db.show_namespace("lives").keys, 0)
+    KEYS = 12  # of 600 kB: more batches than are on their way at once
+
+    def setUp(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        self.db = self.enterContext(
+            debros.Node(folder + "/node", create=True, listen=package_test.LISTEN)
+        )
+        self.path = folder + "/backup.db"
+        for n in range(self.KEYS):
+            self.db.kv.put(f"k{n}", bytes(600_000))
+        self.db.backup(self.path)
+
+    def create_again(self, name, options):
+        self.db.drop_namespace(name, now=True)
+        self.db.create_namespace(name, **options)
+
+    def restore(self, name, step):
+        def count_after_the_marker(*_):
+            if step.left > 0 and self.db.namespace(name).fetch_value(MARKER):
+                step()
+
+        self.db.namespace(name).restore(self.path, progress=count_after_the_marker)
+
+    def none_reaches_the_next(self, first, second, steps):
+        for n in steps:
+            name = f"step{n}"
+            self.db.create_namespace(name, **first)
+            step = AtStep(n, functools.partial(self.create_again, name, second))
+            try:
+                self.restore(name, step)
+            except debros.Error as error:
+                self.assertRegex(str(error), "dropped meanwhile", n)
+                self.assertEqual(self.db.show_namespace(name).keys, 0, n)
+            else:
+                self.assertGreater(step.left, 0, n)
+                self.assertGreater(n, 6)
+                return
+        self.fail("each restore has failed")
+
+    def test_none_reaches_the_next_namespace(self):
+        self.none_reaches_the_next({}, {}, range(1, 100, 3))
+
+    @soak
+    def test_none_reaches_the_next_partitions(self):
+        self.none_reaches_the_next({"partitions": 2}, {"partitions": 2}, range(1, 100))
+
+    @soak
+    def test_none_reaches_the_next_namespace_in_another_group(self):
+        self.db.create_namespace("first_of_group", group="new")
+        group = self.db.show_namespace("first_of_group").group
+        self.none_reaches_the_next({"group": 0}, {"group": group}, range(1, 100))
+
+    def test_they_follow_a_move(self):
+        self.db.create_namespace("moves")
+        step = AtStep(2, lambda: self.db.move_namespaces("moves"))
+        self.restore("moves", step)
+        self.assertEqual(step.left, 0)
+        self.assertEqual(self.db.show_namespace("moves").keys, self.KEYS)
 
 
 if __name__ == "__main__":

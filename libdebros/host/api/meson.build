@@ -39,6 +39,7 @@ lib_api = static_library('dbr_api', files(
   'restore/numbers.c',
   'restore/pages.c',
   'restore/restore.c',
+  'restore/seen.c',
   'restore/stack.c',
 ), include_directories: inc, dependencies: [dep_proto, dep_sqlite, dep_threads], pic: true)
 layers += lib_api

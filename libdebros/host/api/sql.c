@@ -156,7 +156,7 @@ static bool read_here(debros_node *node, debros_sql *req, debros_statement state
 
 /* ---- Calls ------------------------------------------------------------------------- */
 
-enum { MAY_WRITE = 1, AS_IS = 2, DESCRIBES = 4 };
+enum { MAY_WRITE = 1, DESCRIBES = 2 };
 
 /* `in` is the request, or a copy with other statements. */
 static int submit(debros_node *node, debros_sql *req, debros_sql_cb cb,
@@ -184,8 +184,7 @@ static int submit(debros_node *node, debros_sql *req, debros_sql_cb cb,
     call->request.n_statements = in->n_statements;
     call->request.level = req->level;
     call->request.freshness_ms = req->freshness;
-    return (flags & AS_IS) != 0 ? dbr_call_submit(node, call)
-                                : dbr_sql_submit(node, call);
+    return dbr_sql_submit(node, call);
 }
 
 int debros_sql_exec(debros_node *node, debros_sql *req, debros_sql_cb cb)
@@ -193,9 +192,32 @@ int debros_sql_exec(debros_node *node, debros_sql *req, debros_sql_cb cb)
     return submit(node, req, cb, DBR_REQUEST_EXEC, req, MAY_WRITE);
 }
 
-int dbr_sql_exec_as_is(debros_node *node, debros_sql *req)
+int dbr_sql_exec_as_is(debros_node *node, debros_sql *req, struct dbr_sql_seen seen)
 {
-    return submit(node, req, NULL, DBR_REQUEST_EXEC, req, MAY_WRITE | AS_IS);
+    const char *wrong = dbr_sql_check(req, DBR_REQUEST_EXEC);
+    if (wrong != NULL) {
+        return dbr_call_refuse(&req->base, DEBROS_EINVAL, wrong);
+    }
+    struct dbr_call *call =
+        dbr_call_begin(DBR_CALL_SQL, &req->base, DBR_REQUEST_EXEC, false);
+    if (call == NULL) {
+        return DEBROS_ENOMEM;
+    }
+    call->may_write = true;
+    call->request.ns = req->ns;
+    call->request.seen = seen;
+    call->request.statements = req->statements;
+    call->request.n_statements = req->n_statements;
+    return dbr_call_submit(node, call);
+}
+
+struct dbr_sql_seen dbr_sql_seen(const debros_sql *req)
+{
+    const struct dbr_call *call = req->base.reserved[0];
+    const struct dbr_sql_reply *reply = call != NULL ? call->request.sql : NULL;
+    return reply != NULL && reply->status == 0
+               ? (struct dbr_sql_seen){reply->index, reply->log}
+               : (struct dbr_sql_seen){0};
 }
 
 int dbr_sql_query_with_count(debros_node *node, debros_sql *req, uint32_t partitions)

@@ -124,6 +124,7 @@ struct dbr_request {
     uint32_t freshness_ms;
     uint64_t min_index; /* of reads: see debros_req */
     uint32_t min_log;   /* see dbr_sql_read */
+    struct dbr_sql_seen seen; /* EXEC */
     const char *target;
     uint32_t ttl_s;
     const char *service; /* PEERS; NULL: all */

@@ -41,6 +41,7 @@ static void send(struct dbr_core *core, struct dbr_operation *op,
                                                   .partitions = op->partitions,
                                                   .statements = request->statements,
                                                   .n_statements = request->n_statements,
+                                                  .seen = request->seen,
                                                   .scope = request->scope,
                                                   .expect = request->expect};
         err =

@@ -80,6 +80,14 @@ struct dbr_lease_scope {
     uint32_t pass_ms;                    /* it passes them after a pause of this length */
 };
 
+/* An entry at which the sender of a write has seen its namespace. The write is only for
+ * that one: ECONFLICT if it has left this log, or was created later. Members before
+ * 0.10.54 ignore it. */
+struct dbr_sql_seen {
+    uint64_t index;
+    uint32_t log; /* as in dbr_sql_reply; 0: the write is for any with its name */
+};
+
 /* All statements run in one transaction, or none of them does. */
 struct dbr_sql_transaction {
     struct dbr_sql_key key;
@@ -93,6 +101,7 @@ struct dbr_sql_transaction {
     uint32_t group;           /* see dbr_sql_read */
     uint32_t route_epoch;     /* the same */
     uint32_t partitions;      /* the same */
+    struct dbr_sql_seen seen;
     enum dbr_lease_request lease;
     struct dbr_lease_scope scope;
     struct dbr_caller caller;

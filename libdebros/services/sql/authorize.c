@@ -197,13 +197,31 @@ static bool refuse_commands(struct dbr_sql *sql, struct dbr_pending *p, dbr_time
     return true;
 }
 
+/* True: `p` has ended. See struct dbr_sql_seen. */
+static bool refuse_unseen(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
+{
+    const struct dbr_sql_transaction *t = &p->transaction;
+    if (t->seen.log == 0) {
+        return false;
+    }
+    const struct dbr_access_namespace *ns =
+        dbr_access_namespace(sql->config.access, dbr_bytes_str(t->ns));
+    if (t->seen.log == 1 + sql->config.group && ns != NULL && ns->created != 0 &&
+        ns->created <= t->seen.index) {
+        return false;
+    }
+    dbr_sql_fail(sql, p, now, DEBROS_ECONFLICT,
+                 "the namespace was moved or dropped meanwhile: begin again");
+    return true;
+}
+
 bool dbr_sql_authorize(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     bool has_groups = dbr_sql_has_groups(sql);
     return (!has_groups ||
             (dbr_reroute_admits(sql, p, now) && dbr_moving_admits_any(sql, p, now))) &&
            has_role(sql, p, now) && !refuse_commands(sql, p, now) &&
-           !dbr_deaths_refuse(sql, p, now) &&
+           !dbr_deaths_refuse(sql, p, now) && !refuse_unseen(sql, p, now) &&
            !(sql->config.access->has_partitions &&
              dbr_partition_check_refuses(sql, p, now)) &&
            (!has_groups || dbr_moving_admits_write(sql, p, now));

@@ -16,6 +16,7 @@ static bool copy_transaction(struct dbr_pending *p,
     to->is_repeated = from->is_repeated;
     to->knows_groups = from->knows_groups;
     to->partitions = from->partitions;
+    to->seen = from->seen;
     to->lease = from->lease;
     to->scope = from->scope;
     to->caller = from->caller;

@@ -183,6 +183,7 @@ static void a_request_has_the_bytes_of_protobuf_c(void **state)
                                     .age_ms = 70000,
                                     .knows_groups = true,
                                     .group = 300,
+                                    .seen = {1ULL << 40, 301},
                                     .lease = DBR_LEASE_ANNOUNCED,
                                     .scope = {1, 2, {3, 4, 5, UINT32_MAX}, 7},
                                     .caller = {{.len = 34}, DBR_CALLER_TENANT}};
@@ -208,6 +209,8 @@ static void a_request_has_the_bytes_of_protobuf_c(void **state)
     frame.caller_kind = t.caller.kind;
     frame.body_case = DBR_PB__FRAME__BODY_EXEC;
     frame.exec = dbr_sql_pb_transaction(&arena, &t);
+    frame.exec->seen_index = t.seen.index;
+    frame.exec->seen_log = t.seen.log;
     dbr_proto_pack(&frame.base, &theirs);
     for (int round = 0; round < 2; round++) { /* then with what was read from them */
         struct dbr_sql_frame read;

@@ -9,6 +9,7 @@
 #include "api/restore/keys.h"
 #include "api/restore/numbers.h"
 #include "api/restore/pages.h"
+#include "api/restore/seen.h"
 #include "api/restore/stack.h"
 #include "api/sql.h"
 #include "api/talk.h"
@@ -26,10 +27,12 @@
 
 #define UNFINISHED DBR_SCRIPT_RESTORING
 #define WRITES     4u
+#define MOVES_MAX  8u /* during one write */
 
 /* The name of the namespace can go to another one meanwhile: life.h. So the marker has a
- * column for this life, and each transaction of SQL reads it. Keys cannot share a
- * transaction with SQL, so the life is checked between them. */
+ * column for this life, and each transaction of SQL reads it. Pages and keys cannot
+ * share a transaction with SQL, so the leader checks these writes: seen.h. For leaders
+ * before 0.10.54, the life is also checked between them. */
 #define LIFE_COLUMN   "life_%" PRIu64
 #define MARK_SIZE     128
 #define LIFE_CHECK_US 1000000u
@@ -39,19 +42,20 @@ struct writes {
         debros_sql req;
         struct dbr_unload_batch batch;
         char partition[DBR_PARTITION_NAME_SIZE];
+        const struct dbr_sql_seen *seen; /* NULL: it has SQL */
+        struct dbr_sql_seen sent;
         bool asked;
     } list[WRITES];
     size_t next;
     struct dbr_restore_keys keys;
-    uint64_t life;
+    struct dbr_restore_seen *seen;
     uint64_t check_life_at; /* microseconds */
     char guard[MARK_SIZE];  /* the statement that reads the marker */
 };
 
 /* What is known of the namespace. */
 struct target {
-    uint64_t life;
-    uint32_t partitions;
+    struct dbr_restore_seen seen;
     bool is_of_tenant; /* it can send only a few keys in one transaction */
 };
 
@@ -78,6 +82,22 @@ static int await_write(const struct dbr_talk *t, debros_sql *req)
     return err;
 }
 
+static int send_write(const struct dbr_talk *t, struct write *w)
+{
+    w->sent = w->seen != NULL ? *w->seen : (struct dbr_sql_seen){0};
+    int err = dbr_sql_exec_as_is(t->node, &w->req, w->sent);
+    return err == 0 ? 0 : dbr_talk_complain(t, &w->req, err);
+}
+
+static int write_again(const struct dbr_talk *t, struct write *w)
+{
+    if (t->detail != NULL) {
+        *t->detail = (debros_detail){{0}};
+    }
+    int err = send_write(t, w);
+    return err == 0 ? await_write(t, &w->req) : err;
+}
+
 /* In a partition, members up to 0.10.0 take keys of several prefixes only as puts. */
 static int write_as_puts(const struct dbr_talk *t, struct write *w)
 {
@@ -86,19 +106,36 @@ static int write_as_puts(const struct dbr_talk *t, struct write *w)
         s->sql = dbr_command_is(s, DBR_CMD_KV_CREATE) ? DBR_COMMAND(DBR_CMD_KV_PUT)
                                                       : DBR_COMMAND(DBR_CMD_KV_PUT_TTL);
     }
-    if (t->detail != NULL) {
-        *t->detail = (debros_detail){{0}};
-    }
-    int err = dbr_sql_exec_as_is(t->node, &w->req);
-    return err == 0 ? await_write(t, &w->req) : dbr_talk_complain(t, &w->req, err);
+    return write_again(t, w);
 }
 
-static int write_done(const struct dbr_talk *t, struct write *w)
+/* After a refusal of keys: they follow their namespace, if it has only moved. */
+static int follow_move(const struct dbr_talk *t, struct writes *writes, struct write *w)
+{
+    int err = DEBROS_ECONFLICT;
+    for (unsigned n = 0; err == DEBROS_ECONFLICT && n < MOVES_MAX; n++) {
+        if (w->sent.log == w->seen->log && w->sent.index == w->seen->index) {
+            struct dbr_restore_seen again = *writes->seen; /* it may be of another life */
+            err = dbr_restore_see_again(t, &again);
+            if (err != 0) {
+                return err;
+            }
+            *writes->seen = again;
+        }
+        err = write_again(t, w);
+    }
+    return err;
+}
+
+static int write_done(const struct dbr_talk *t, struct writes *writes, struct write *w)
 {
     if (!w->asked) {
         return 0;
     }
     int err = await_write(t, &w->req);
+    if (err == DEBROS_ECONFLICT && w->seen != NULL) {
+        err = follow_move(t, writes, w);
+    }
     if (err == DEBROS_EINVAL && w->req.ns != t->ns &&
         debros_reason(&w->req.base) == DEBROS_REASON_SEVERAL_PARTITIONS) {
         err = write_as_puts(t, w);
@@ -114,7 +151,7 @@ static int all_done(const struct dbr_talk *t, struct writes *writes)
     for (size_t i = 0; i < WRITES; i++) {
         struct dbr_talk after = *t;
         after.detail = err == 0 ? t->detail : NULL; /* the first message counts */
-        int one = write_done(&after, &writes->list[i]);
+        int one = write_done(&after, writes, &writes->list[i]);
         err = err == 0 ? one : err;
     }
     return err;
@@ -137,13 +174,13 @@ static int guard_sql(const struct dbr_talk *t, const struct writes *writes,
 static int guard_keys(const struct dbr_talk *t, struct writes *writes)
 {
     uint64_t began = dbr_clock_now_us();
-    if (writes->life == 0 || began < writes->check_life_at) {
+    if (writes->seen->life == 0 || began < writes->check_life_at) {
         return 0;
     }
     uint64_t life = dbr_life_ask(t);
     uint64_t wasted = life == 0 ? dbr_clock_now_us() - began : 0;
     writes->check_life_at = began + LIFE_CHECK_US + 10 * wasted;
-    return dbr_life_compare(t, writes->life, life);
+    return dbr_life_compare(t, writes->seen->life, life);
 }
 
 /* Takes over the batch. `number` is that of its partition; UINT32_MAX: it has none. */
@@ -151,12 +188,12 @@ static int write_batch(const struct dbr_talk *t, struct writes *writes,
                        struct dbr_unload_batch *batch, uint32_t number)
 {
     struct write *w = &writes->list[writes->next++ % WRITES];
-    int err = batch->alone ? all_done(t, writes) : write_done(t, w);
+    int err = batch->alone ? all_done(t, writes) : write_done(t, writes, w);
+    bool has_keys = dbr_command_is_kv(dbr_command_type(batch->statements->sql));
     w->batch = *batch;
+    w->seen = has_keys ? &writes->seen->parent : NULL;
     if (err == 0) {
-        err = dbr_command_is_kv(dbr_command_type(batch->statements->sql))
-                  ? guard_keys(t, writes)
-                  : guard_sql(t, writes, &w->batch);
+        err = has_keys ? guard_keys(t, writes) : guard_sql(t, writes, &w->batch);
     }
     if (err != 0) {
         dbr_unload_batch_finish(&w->batch);
@@ -168,14 +205,15 @@ static int write_batch(const struct dbr_talk *t, struct writes *writes,
                           .n_statements = w->batch.n};
     if (number != UINT32_MAX) {
         w->req.ns = dbr_partition_name(w->partition, dbr_bytes_str(t->ns), number);
+        w->seen = &writes->seen->partitions[number];
     }
-    err = dbr_sql_exec_as_is(t->node, &w->req);
+    err = send_write(t, w);
     w->asked = err == 0;
     if (err != 0) {
         dbr_unload_batch_finish(&w->batch);
-        return dbr_talk_complain(t, &w->req, err);
+        return err;
     }
-    return w->batch.alone ? write_done(t, w) : 0;
+    return w->batch.alone ? write_done(t, writes, w) : 0;
 }
 
 static int write_keys(const struct dbr_talk *t, struct writes *writes, uint32_t number)
@@ -210,9 +248,7 @@ static int sort_keys(const struct dbr_talk *t, struct writes *writes,
 static int write_now(const struct dbr_talk *t, const debros_statement *statements,
                      size_t n)
 {
-    bool is_pages = dbr_command_is(statements, DBR_CMD_RESTORE);
-    debros_sql req = {.base.timeout =
-                          is_pages ? pages_timeout(t) : dbr_talk_long_timeout(t),
+    debros_sql req = {.base.timeout = dbr_talk_long_timeout(t),
                       .ns = t->ns,
                       .statements = statements,
                       .n_statements = n};
@@ -245,7 +281,7 @@ static int look_at(const struct dbr_talk *t, struct target *target, bool *is_mis
     err = err == 0 ? debros_wait(t->node, &show.base) : err;
     if (err == 0 && dbr_partitions_are_valid(show.info->n_partitions) &&
         strlen(t->ns) <= DBR_PARENT_NAME_MAX) {
-        target->partitions = (uint32_t)show.info->n_partitions;
+        target->seen.n_partitions = (uint32_t)show.info->n_partitions;
     }
     *is_missing = err == DEBROS_ENOTFOUND;
     /* An old member has no partitions. The next steps tell what else is wrong. */
@@ -301,7 +337,7 @@ static int prepare(const struct dbr_talk *t, struct target *target,
     bool is_missing = false;
     int err = look_at(t, target, &is_missing);
     if (err == 0 && is_missing && partitions != 0) {
-        target->partitions = partitions;
+        target->seen.n_partitions = partitions;
         err = create_with_partitions(t, partitions);
     } else if (err == 0) {
         err = create(t);
@@ -310,7 +346,7 @@ static int prepare(const struct dbr_talk *t, struct target *target,
     if (err != 0) {
         return err;
     }
-    target->life = dbr_life_ask(t);
+    target->seen.life = dbr_life_ask(t);
     err = dbr_talk_ask_two(
         t,
         "SELECT iif(count(*) > 0, 1, (" DBR_UNFINISHED_STREAMS_QUERY ")), "
@@ -330,21 +366,24 @@ static int prepare(const struct dbr_talk *t, struct target *target,
     err = err == 0 ? dbr_restore_check_streams(t, from) : err;
     char mark[MARK_SIZE];
     (void)snprintf(mark, sizeof(mark), DBR_SCRIPT_BEGIN_RESTORE_WITH(", " LIFE_COLUMN),
-                   target->life);
+                   target->seen.life);
     /* The file sends these two numbers only if they are not 0. */
     const debros_statement begin[] = {{.sql = mark},
                                       {.sql = "PRAGMA user_version = 0"},
                                       {.sql = "PRAGMA application_id = 0"}};
-    return err == 0 ? write_now(t, begin, DBR_COUNT(begin)) : err;
+    err = err == 0 ? write_now(t, begin, DBR_COUNT(begin)) : err;
+    return err == 0 ? dbr_restore_see(t, &target->seen) : err;
 }
 
-static int write_all(const struct dbr_talk *t, const struct target *target,
+static int write_all(const struct dbr_talk *t, struct target *target,
                      struct dbr_unload *from)
 {
-    struct writes writes = {.keys.partitions = target->partitions, .life = target->life};
+    struct writes writes = {.keys.partitions = target->seen.n_partitions,
+                            .seen = &target->seen};
     (void)snprintf(writes.guard, sizeof(writes.guard),
-                   "SELECT " LIFE_COLUMN " FROM " UNFINISHED " LIMIT 0", target->life);
-    bool sorts = target->partitions != 0 || target->is_of_tenant;
+                   "SELECT " LIFE_COLUMN " FROM " UNFINISHED " LIMIT 0",
+                   target->seen.life);
+    bool sorts = target->seen.n_partitions != 0 || target->is_of_tenant;
     struct dbr_unload_batch batch;
     uint64_t done = 0;
     uint64_t total = 0;
@@ -384,20 +423,30 @@ static int write_pages(const struct dbr_talk *t, const struct target *target,
     t->progress->bytes = t->progress->total;
     const debros_value param = dbr_sql_integer(id);
     const debros_statement restore = {DBR_COMMAND(DBR_CMD_RESTORE), &param, 1};
-    err = dbr_life_check(t, target->life);
-    err = err == 0 ? write_now(t, &restore, 1) : err;
+    struct write w = {.req = {.base.timeout = pages_timeout(t),
+                              .ns = t->ns,
+                              .statements = &restore,
+                              .n_statements = 1},
+                      .seen = &target->seen.parent};
+    err = dbr_life_check(t, target->seen.life);
+    if (err != 0) {
+        dbr_restore_drop_pages(t, id);
+        return err;
+    }
+    err = send_write(t, &w);
+    err = err == 0 ? await_write(t, &w.req) : err;
     *is_done = err == 0;
     if (*is_done) {
         return 0;
     }
     /* After other errors, the write may have happened. */
-    bool is_refused = err == DEBROS_ESQL || err == DEBROS_ENOSPC;
+    bool is_refused =
+        err == DEBROS_ESQL || err == DEBROS_ENOSPC || err == DEBROS_ECONFLICT;
     dbr_restore_drop_pages(t, id);
     return is_refused ? 0 : err;
 }
 
-static int fill(const struct dbr_talk *t, const struct target *target,
-                struct dbr_unload *from)
+static int fill(const struct dbr_talk *t, struct target *target, struct dbr_unload *from)
 {
     bool has_pages = false;
     int err = 0;
@@ -448,7 +497,7 @@ int debros_backup_restore(debros_node *node, debros_backup *backup, debros_detai
     err = err == 0 ? fill(&t, &target, from) : err;
     dbr_unload_close(from);
     if (err == 0 || err == DEBROS_ESQL) { /* a guard may have failed */
-        int conflict = dbr_life_check(&t, target.life);
+        int conflict = dbr_life_check(&t, target.seen.life);
         err = conflict != 0 ? conflict : err;
     }
     return err == 0 ? unmark(&t, is_backup) : err;

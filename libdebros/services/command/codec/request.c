@@ -47,7 +47,9 @@ enum {
     OWN_CONFIRMED,
     OWN_CALLER,
     RESTRICTED,
-    ALIAS
+    ALIAS,
+    SEEN_INDEX,
+    SEEN_LOG
 };
 enum { QUERY_NS = 1, STATEMENT, LEVEL, FRESHNESS_MS, MIN_INDEX, OWN_INDEX, MIN_LOG };
 
@@ -66,6 +68,7 @@ static size_t transaction_size(const struct dbr_sql_transaction *t)
     size_t size =
         dbr_proto_bytes_size(DBR_SQL_CLIENT_SIZE) + dbr_proto_number_size(t->key.seq) +
         dbr_proto_nonempty_size(alias_size(t)) + dbr_proto_nonempty_size(strlen(t->ns));
+    size += dbr_proto_number_size(t->seen.index) + dbr_proto_number_size(t->seen.log);
     for (size_t i = 0; i < t->n_statements; i++) {
         size += dbr_proto_bytes_size(dbr_sql_statement_size(&t->statements[i]));
         expected += t->expect != NULL ? dbr_uvarint_size(zigzag(t->expect[i])) : 0;
@@ -76,6 +79,8 @@ static size_t transaction_size(const struct dbr_sql_transaction *t)
 static void put_transaction(uint8_t **at, const struct dbr_sql_transaction *t)
 {
     const uint8_t *end = *at;
+    dbr_proto_put_number(at, SEEN_LOG, t->seen.log);
+    dbr_proto_put_number(at, SEEN_INDEX, t->seen.index);
     dbr_proto_put_nonempty(at, ALIAS, t->alias.client, alias_size(t));
     const uint8_t *expect_end = *at;
     for (size_t i = t->n_statements; t->expect != NULL && i > 0; i--) {
@@ -321,7 +326,9 @@ static int read_transaction(struct dbr_sql_transaction *out, struct dbr_arena *a
                             debros_bytes message)
 {
     struct fields f;
-    if (!read_fields(&f, message, BIT(SEQ) | BIT(OWN_CONFIRMED) | BIT(RESTRICTED),
+    if (!read_fields(&f, message,
+                     BIT(SEQ) | BIT(OWN_CONFIRMED) | BIT(RESTRICTED) | BIT(SEEN_INDEX) |
+                         BIT(SEEN_LOG),
                      BIT(CLIENT) | BIT(NS) | BIT(STATEMENTS) | BIT(OWN_CALLER) |
                          BIT(ALIAS)) ||
         f.bytes[CLIENT].len != DBR_SQL_CLIENT_SIZE || f.count[STATEMENTS] == 0 ||
@@ -335,6 +342,7 @@ static int read_transaction(struct dbr_sql_transaction *out, struct dbr_arena *a
         out->alias.seq = out->key.seq;
     }
     out->n_statements = f.count[STATEMENTS];
+    out->seen = (struct dbr_sql_seen){f.number[SEEN_INDEX], (uint32_t)f.number[SEEN_LOG]};
     out->is_restricted = f.number[RESTRICTED] != 0;
     int err = read_text(&out->ns, arena, f.bytes[NS], DBR_SQL_MAX_NAME);
     return err == 0 ? read_statements(out, arena, message) : err;
