@@ -28,6 +28,24 @@ std::string loopback_in(const std::string &lines)
     return at == 0 || at == lines.npos ? "" : lines.substr(at, lines.find('\n', at) - at);
 }
 
+// A killed node leaves its node.pid, and another process can get this id. So the lock of
+// the folder decides. The process comes first, because a node cannot start while we try
+// its lock.
+bool is_running(const std::string &dir)
+{
+    pid_t pid = read_pid(dir + "/node.pid");
+    if (pid <= 0 || (::kill(pid, 0) != 0 && errno != EPERM)) {
+        return false;
+    }
+    int fd = ::open((dir + "/lock").c_str(), O_RDONLY | O_CLOEXEC);
+    if (fd < 0) {
+        return errno == EACCES; // the node of another user
+    }
+    bool is_locked = ::flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+    ::close(fd);
+    return is_locked;
+}
+
 Target of_folder(const std::string &dir, const Options &options)
 {
     // There is no folder with this name, so the user meant an address in another
@@ -46,6 +64,12 @@ Target of_folder(const std::string &dir, const Options &options)
         throw Failure(exit_not_found, dir + " is not the folder of a node");
     }
     std::string address = read_line(dir + "/peer.info");
+    if (address.empty() && is_running(dir)) {
+        throw Failure(exists(dir + "/cluster.json") ? exit_unavailable : exit_not_found,
+                      "a node runs in " + dir + ", but peer.info is missing or empty: "
+                      "wait for the end of its start, or name the address from its log "
+                      "with --node");
+    }
     if (address.empty()) {
         need_cluster(dir);
         throw Failure(exit_unavailable, "the node of " + dir + " has no address yet (" +
@@ -67,24 +91,6 @@ Target of_code(const std::string &code, const Options &options)
                          "key file with --identity or DEBROS_IDENTITY");
     }
     return {"", key, "", code};
-}
-
-// A killed node leaves its node.pid, and another process can get this id. So the lock of
-// the folder decides. The process comes first, because a node cannot start while we try
-// its lock.
-bool is_running(const std::string &dir)
-{
-    pid_t pid = read_pid(dir + "/node.pid");
-    if (pid <= 0 || (::kill(pid, 0) != 0 && errno != EPERM)) {
-        return false;
-    }
-    int fd = ::open((dir + "/lock").c_str(), O_RDONLY | O_CLOEXEC);
-    if (fd < 0) {
-        return errno == EACCES; // the node of another user
-    }
-    bool is_locked = ::flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
-    ::close(fd);
-    return is_locked;
 }
 
 // The folders of `make start-bootstrap` and of the README's `debros dev`.
@@ -133,11 +139,15 @@ std::string resolve_key(const Options &options, const std::string &own)
 
 void need_cluster(const std::string &dir)
 {
-    if (!exists(dir + "/cluster.json")) {
-        throw Failure(
-            exit_not_found,
-            dir + " does not belong to a cluster: run debros init or debros join INVITE");
+    if (exists(dir + "/cluster.json")) {
+        return;
     }
+    throw Failure(exit_not_found,
+                  dir + (exists(dir + "/db/_system.db")
+                             ? " has data, but no cluster.json: put that file back, or "
+                               "repeat an init or a join that was interrupted"
+                             : " does not belong to a cluster: run debros init or debros "
+                               "join INVITE"));
 }
 
 void need_no_cluster(const std::string &dir)

@@ -10,6 +10,8 @@
 #include "session.hpp"
 #include "target.hpp"
 
+#include <sys/stat.h>
+
 #include <atomic>
 #include <chrono>
 #include <ctime>
@@ -287,6 +289,7 @@ int run_node(const Configuration &config)
     Args args = config.node();
     need_data_dir(args.data_dir);
     Signals signals({SIGINT, SIGTERM, SIGHUP}, {SIGUSR1}); // each signal ends a start
+    ::umask(::umask(S_IRWXG | S_IRWXO) & ~S_IRWXU);       // it opens its own files again
     Thrift thrift;
     LogWriter log(args.log_file, args.log_json);
     if (args.invite.empty()) {

@@ -1136,12 +1136,13 @@ struct debros_net {
 /* The state of this node (a client: of its member). Never waits for a quorum. */
 DEBROS_API int debros_status_get(debros_node *node, debros_net *req, debros_net_cb cb);
 /* Runs the health checks of this node (a client: of its member). Never waits for a
- * quorum, and does not use the disk. The checks:
+ * quorum, and does not write to the disk. The checks:
  *   loop_lag        us, the longest time in the last minute for which the node's thread
  *                   was blocked
  *   disk_flush      us, 99 % of the log flushes in the last minute were not slower
  *   disk_free       free bytes for the data folder
  *   disk_writes     ms since the disk accepts no writes, because it is full or fails
+ *   permissions     only while the owner or mode of one of its files keeps the node out
  *   quorum          voters that can be reached
  *   leader_contact  ms since the last message from a leader; 0: this node is the leader
  *   peers           connected members, out of those that should always be connected: the

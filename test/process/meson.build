@@ -38,7 +38,7 @@ foreach path : [
   'faults/client', 'faults/cluster', 'faults/copies', 'faults/read_lease',
   'faults/disk_full', 'faults/doctor', 'faults/failover', 'faults/foreign_files', 'faults/full',
   'faults/hard_recovery', 'faults/health', 'faults/kill', 'faults/lost_system',
-  'faults/lost_files',
+  'faults/lost_files', 'faults/permissions',
   'faults/numbers', 'faults/partial_copies', 'faults/partition', 'faults/power_loss', 'faults/ranges',
   'faults/snapshot', 'faults/split_folder',
   'faults/staging', 'faults/stop', 'faults/stuck', 'faults/verify',

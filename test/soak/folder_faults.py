@@ -13,6 +13,12 @@ back. Then this must hold, with the exceptions of the manual for a cluster of on
 - one of three members that starts again becomes healthy;
 - `health` and `doctor` report an outage if a group takes no write at all.
 
+Seeds from 5000 on change modes instead, beside work, and then put them back:
+
+- no process ends by itself, and nothing is called deleted or damaged;
+- `health` names the permission if a request fails, or a start would;
+- afterwards all works without a restart, and after one.
+
 A seed gives the choices, but not their timing. DEBROS_KEEP=1 keeps the folders.
 """
 
@@ -20,8 +26,10 @@ import argparse
 import json
 import os
 import random
+import re
 import shutil
 import signal
+import subprocess
 import sys
 import tempfile
 import time
@@ -31,7 +39,7 @@ from pathlib import Path
 sys.path.append(str(Path(__file__).resolve().parents[1] / "process/harness"))
 
 from harness import pause
-from nodes import PATIENCE, Nodes, eventually
+from nodes import PATIENCE, ModestNodes, eventually
 
 GROUPS = {0: ("default", "plain"), 1: ("own", "other")}
 NAMESPACES = [ns for names in GROUPS.values() for ns in names]
@@ -39,6 +47,7 @@ OF_THE_CLIENT = {"operator.key", "peer.info"}
 SHORT_LOG = {"DEBROS_DATABASE_MAX_RETAINED_LOG": "1048576"}  # else it can replace db/
 NOTICE_S = 8  # until a member knows what has happened to its files
 REPAIR_S = 30
+FIRST_OF_MODES = 5000
 
 
 def delete(path: Path, _: Path) -> None:
@@ -98,7 +107,7 @@ class Trial:
         self.dice = random.Random(seed)
         members = self.dice.choice((1, 1, 3))
         settings = self.dice.choice(({}, SHORT_LOG, SHORT_LOG))
-        self.cluster = Nodes(str(folder), members, env=lambda _: settings)
+        self.cluster = ModestNodes(str(folder), members, env=lambda _: settings)
         self.victim = self.dice.choice(self.cluster.numbers())
         self.folder, self.copy = Path(self.cluster.dir(self.victim)), folder / "copy"
         self.story = [f"member {self.victim} of {self.cluster.nodes}"]
@@ -300,12 +309,85 @@ class Trial:
             assert within(PATIENCE, lambda: self.health() == 0), "the member does not recover"
         self.story.append(f"health {self.health()}")
 
+    def change_modes(self) -> None:
+        paths = self.choose_paths()
+        if self.dice.choice((False, True)):
+            folders = [x for x in self.folder.rglob("*") if x.is_dir()]
+            paths = [self.dice.choice(sorted([self.folder, *folders]))]
+        mask, is_deep = self.dice.choice((0, 0o555, 0o555)), self.dice.choice((False, True))
+        names = " ".join(str(x.relative_to(self.folder)) for x in paths)
+        self.story.append(f"chmod {'-R ' * is_deep}{mask:o} {names}")
+        paths += [x for path in paths if is_deep for x in path.rglob("*")]
+        if self.folder in paths and mask == 0 and os.geteuid() != 0:
+            paths.remove(self.folder)  # the client needs it too
+        found = sorted(x for x in set(paths) if x.exists() and x.name not in OF_THE_CLIENT)
+        for path in reversed(found):
+            path.chmod(path.stat().st_mode & mask)
+
+    def put_modes_back(self) -> None:
+        """The member can rename a file meanwhile."""
+        self.story.append("the old modes")
+        for _ in range(2):
+            subprocess.run(["chmod", "-fR", "u+rwX", self.folder], check=False)
+
+    def names_permission(self) -> bool:
+        self.health()
+        said = self.cluster.run(self.victim, "health").stdout
+        assert not re.search("^replica |deleted", said, re.MULTILINE), said
+        return "permission denied: '" in said
+
+    def try_all_kinds_of_work(self) -> bool:
+        """False: something has failed."""
+        self.story.append("work")
+        commands = [("ns", "drop", "spare", "--now", "--yes")]
+        commands += [("ns", "create", f"in{x}", "--group", x) for x in (0, 1, "new")]
+        commands += [("query", "VACUUM", "-n", ns) for ns in NAMESPACES]
+        commands += [("backup", self.copy / "backup.db", "-n", "own")]
+        works = all(self.write(self.victim, ns, 900000) for ns in NAMESPACES * 12)
+        for command in self.dice.sample(commands, 5):
+            done = self.cluster.run(self.victim, *command, "--timeout", "3s")
+            assert done.returncode != 3, f"{command} blames a role: {done.stderr}"
+            works = works and done.returncode == 0
+        return all(self.read(self.victim, ns) for ns in NAMESPACES) and works
+
+    def play_with_modes(self) -> None:
+        self.begin()
+        self.cluster.json(self.victim, "ns", "create", "spare")
+        self.stop("pause")
+        self.change_modes()
+        self.go_on("pause")
+        try:
+            if self.dice.choice((False, True, True)) and not self.try_all_kinds_of_work():
+                is_told = within(NOTICE_S, self.names_permission)
+                was_slow = all(self.works(self.victim, ns) for ns in NAMESPACES)
+                assert is_told or was_slow, "work fails without a reason"
+            self.check_others()
+            is_named = within(NOTICE_S, self.names_permission)
+            if self.dice.choice((False, True)):
+                self.stop(self.dice.choice(("stop", "kill")))
+                if not self.start():
+                    assert is_named, "health has not said that the start would fail"
+                    assert "permission denied: '" in self.story[-1], "the start hides it"
+                else:
+                    self.try_all_kinds_of_work()
+                    self.health()
+        finally:
+            self.put_modes_back()
+        if self.story[-2].startswith("no start"):
+            self.go_on("stop")
+        for _ in range(2):
+            for ns in NAMESPACES:
+                assert within(PATIENCE, self.works, self.victim, ns), f"{ns} does not return"
+            assert within(PATIENCE, lambda: self.health() == 0), "the member does not recover"
+            self.stop("stop")
+            self.go_on("stop")
+
 
 def play(seed: int) -> bool:
     folder = Path(tempfile.mkdtemp(prefix=f"debros-folder-{seed}-"))
     trial = Trial(seed, folder)
     try:
-        trial.play()
+        trial.play() if seed < FIRST_OF_MODES else trial.play_with_modes()
     except LostSystemError:
         trial.story.append("the end")
     except AssertionError as error:

@@ -244,7 +244,8 @@ def applications() -> Iterator[Stage]:
         program = f"{disk} {start} test/soak/{name}_faults.py --faults 8"
         yield Stage(f"{name}-faults", about, ALL, [f"{program} --first {i}" for i in range(6)])
     runs = seed_runs("test/soak/folder_faults.py", 90, 15)
-    about = "files of a member are deleted, emptied, or replaced by old copies"
+    runs += seed_runs("test/soak/folder_faults.py", 45, 15, first=5000)
+    about = "files of a member are deleted, emptied, replaced, or get other modes"
     yield Stage("folder-faults", about, ALL, in_parallel([f"{start} {run}" for run in runs]))
     python = f"{PACKAGE} DEBROS_PANDAS=1 .deps/check/bin/python test/python"
     programs = ["try_dialect_suite", "try_tools", "dbapi_test", "package_test"]

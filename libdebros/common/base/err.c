@@ -1,4 +1,5 @@
 /* The names and texts of the error codes, from the one table in debros.h. */
+#include "base/exhaustion.h"
 #include "debros.h"
 
 const char *debros_err_name(int err)
@@ -26,6 +27,8 @@ const char *debros_strerror(int err)
         return text;
         DEBROS_ERROR_MAP(DEBROS_X)
 #undef DEBROS_X
+    case DBR_EDENIED:
+        return "permission denied (`debros health` names the file)";
     default:
         return "unknown error";
     }

@@ -1,6 +1,7 @@
 /* Resources that a node can run out of for a while, by their error code: disk space
- * (ENOSPC), memory (ENOMEM), file descriptors (ELIMIT). Work that needs them waits and is
- * tried again. This is not a failure of the disk. */
+ * (ENOSPC), memory (ENOMEM), file descriptors (ELIMIT), the right to use a file
+ * (DBR_EDENIED). Work that needs them waits and is tried again. This is not a failure of
+ * the disk. */
 #ifndef DBR_BASE_EXHAUSTION_H
 #define DBR_BASE_EXHAUSTION_H
 
@@ -8,9 +9,27 @@
 
 #include "debros.h"
 
+/* The owner or mode of a file keeps a running member out. It is not EACCES, which says
+ * that the caller lacks a role. */
+#define DBR_EDENIED (-99)
+
 static inline bool dbr_is_exhaustion(int err)
 {
-    return err == DEBROS_ENOSPC || err == DEBROS_ENOMEM || err == DEBROS_ELIMIT;
+    return err == DEBROS_ENOSPC || err == DEBROS_ENOMEM || err == DEBROS_ELIMIT ||
+           err == DBR_EDENIED;
+}
+
+/* Whether a file that the node can do without is worth a wait. A permission can stay away
+ * for ever. */
+static inline bool dbr_is_worth_waiting(int err)
+{
+    return dbr_is_exhaustion(err) && err != DBR_EDENIED;
+}
+
+/* The status for an application or a peer. */
+static inline int dbr_public_status(int err)
+{
+    return err == DBR_EDENIED ? DEBROS_EIO : err;
 }
 
 /* The DEBROS_REASON_* of writes that are refused meanwhile, or 0. */

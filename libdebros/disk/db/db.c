@@ -150,7 +150,7 @@ static const char *message_of(struct dbr_db *db, sqlite3 *sql, char out[DBR_VFS_
     int rc = sqlite3_extended_errcode(sql);
     int below = dbr_db_below(db, rc);
     /* SQLite knows of no error where pages were written without a statement. */
-    bool is_known = rc != SQLITE_OK && below != DEBROS_ELIMIT;
+    bool is_known = rc != SQLITE_OK && below != DEBROS_ELIMIT && below != DBR_EDENIED;
     return rc == SQLITE_IOERR_DATA  ? dbr_vfs_damage(db->vfs, out)
            : below == 0 || is_known ? sqlite3_errmsg(sql)
                                     : dbr_exhaustion_text(below);

@@ -172,6 +172,19 @@ bool dbr_fs_has_hard_link(struct dbr_fs *fs, const char *path)
     return fs->ops->has_hard_link != NULL && fs->ops->has_hard_link(fs, path);
 }
 
+void dbr_fs_wait_for_rights(struct dbr_fs *fs)
+{
+    if (fs->ops->wait_for_rights != NULL) {
+        fs->ops->wait_for_rights(fs);
+    }
+}
+
+bool dbr_fs_is_denied(struct dbr_fs *fs, const char *path, unsigned flags,
+                      debros_detail *why)
+{
+    return fs->ops->is_denied != NULL && fs->ops->is_denied(fs, path, flags, why);
+}
+
 bool dbr_fs_is_displaced(struct dbr_fs *fs)
 {
     return fs->ops->is_displaced != NULL && fs->ops->is_displaced(fs);

@@ -1,9 +1,10 @@
 /* A table of file operations: the local disk implements it in the product, a fake one
  * in tests. Paths are relative to the data folder, with '/'. Unless a comment says
  * otherwise, a function returns 0 or one of DEBROS_EIO, DEBROS_ENOSPC, DEBROS_ENOTFOUND,
- * DEBROS_EEXISTS, DEBROS_ENOMEM, DEBROS_EBUSY, DEBROS_ELIMIT (too many open files). Every
- * function may be called from any thread. Only one thread at a time may use the same
- * file, except for read(), size() and find_file(), which may run at any time. */
+ * DEBROS_EEXISTS, DEBROS_ENOMEM, DEBROS_EBUSY, DEBROS_ELIMIT (too many open files),
+ * DBR_EDENIED (after dbr_fs_wait_for_rights()). Every function may be called from any
+ * thread. Only one thread at a time may use the same file, except for read(), size() and
+ * find_file(), which may run at any time. */
 #ifndef DBR_FILES_FS_H
 #define DBR_FILES_FS_H
 
@@ -64,8 +65,8 @@ struct dbr_fs_ops {
                  const char *path); /* creates parents too; 0 when the folder exists */
     int (*remove_dir)(struct dbr_fs *fs, const char *path); /* an empty one */
     int (*sync_dir)(struct dbr_fs *fs, const char *path);
-    /* 0: the path leads to something. Only ENOTFOUND says that it does not. EACCES: a
-     * folder on the way is closed to this user. Call dbr_fs_look(), not this. */
+    /* 0: the path leads to something. Only ENOTFOUND says that it does not. EACCES or
+     * DBR_EDENIED: a folder on the way is closed to this user. Call dbr_fs_look(). */
     int (*find)(struct dbr_fs *fs, const char *path);
     /* The same for this open file: ENOTFOUND also if the path leads to another one. */
     int (*find_file)(struct dbr_fs *fs, struct dbr_file *file, const char *path);
@@ -88,6 +89,11 @@ struct dbr_fs_ops {
     bool (*is_displaced)(struct dbr_fs *fs);
     /* Call dbr_fs_has_hard_link(), not this. Can be NULL. */
     bool (*has_hard_link)(struct dbr_fs *fs, const char *path);
+    /* Call dbr_fs_wait_for_rights(), not this. Can be NULL. */
+    void (*wait_for_rights)(struct dbr_fs *fs);
+    /* Call dbr_fs_is_denied(), not this. Can be NULL. */
+    bool (*is_denied)(struct dbr_fs *fs, const char *path, unsigned flags,
+                      debros_detail *why);
 };
 
 struct dbr_fs {
@@ -140,6 +146,17 @@ bool dbr_fs_is_displaced(struct dbr_fs *fs);
 bool dbr_fs_has_hard_link(struct dbr_fs *fs, const char *path);
 /* 0: the file is gone, or was never there. */
 int dbr_fs_remove_if_there(struct dbr_fs *fs, const char *path);
+
+/* ---- Owners and modes -------------------------------------------------------------- */
+
+/* From now on, a refusal of the system is DBR_EDENIED, and work waits until somebody
+ * mends it. Until then it is EIO: a start fails, or goes on without that file. */
+void dbr_fs_wait_for_rights(struct dbr_fs *fs);
+/* It is known that this process may not use the path, or a folder on its way. `why` then
+ * names the first such one, and its owner. `flags`: 0 or DBR_FS_READONLY. A `path` of
+ * NULL stands for the last one that was refused. */
+bool dbr_fs_is_denied(struct dbr_fs *fs, const char *path, unsigned flags,
+                      debros_detail *why);
 
 /* ---- Whole files: fs.c ------------------------------------------------------------- */
 

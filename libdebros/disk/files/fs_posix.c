@@ -12,6 +12,7 @@
 #include "base/alloc.h"
 #include "calls_posix.h"
 #include "clofork.h"
+#include "denied.h"
 #include "fs.h"
 #include "local.h"
 #include "lock.h"
@@ -49,7 +50,7 @@ static int posix_open(struct dbr_fs *fs, struct dbr_file **out, const char *path
     }
     file->fd = openat(self(fs)->root_fd, path, mode | O_CLOEXEC, 0600);
     if (file->fd < 0) {
-        int err = dbr_local_path_error(fs, path, errno);
+        int err = dbr_local_open_error(fs, path, flags, errno);
         dbr_free(file);
         return err;
     }
@@ -141,17 +142,32 @@ static int posix_remove(struct dbr_fs *fs, const char *path)
     return dbr_local_path_error(fs, path, number);
 }
 
+static bool is_refused(struct dbr_fs *fs, const char *path, int mode)
+{
+    return faccessat(self(fs)->root_fd, path, mode, AT_EACCESS) != 0 &&
+           (errno == EACCES || errno == EPERM);
+}
+
+/* A refusal is noted for the name whose folder has caused it. */
+static int rename_error(struct dbr_fs *fs, const char *from, const char *to, int number)
+{
+    char folder[DBR_PATH_MAX];
+    dbr_path_parent(folder, to);
+    bool is_target = number == EACCES && is_refused(fs, folder, W_OK | X_OK);
+    return dbr_local_path_error(fs, is_target ? to : from, number);
+}
+
 static int posix_rename(struct dbr_fs *fs, const char *from, const char *to)
 {
     int root = self(fs)->root_fd;
     int number = renameat(root, from, root, to) == 0 ? 0 : errno;
-    return dbr_local_path_error(fs, from, number);
+    return rename_error(fs, from, to, number);
 }
 
 static int posix_rename_new(struct dbr_fs *fs, const char *from, const char *to)
 {
     int number = dbr_posix_rename_new(self(fs)->root_fd, from, to);
-    return dbr_local_path_error(fs, from, number);
+    return rename_error(fs, from, to, number);
 }
 
 /* Creates one folder; it may exist already. Returns 0 or errno. */
@@ -220,12 +236,57 @@ static int posix_find(struct dbr_fs *fs, const char *path)
     return dbr_local_find_error(fs, path, number);
 }
 
+/* Of one step of a path. */
+static bool explain_refusal(struct dbr_fs *fs, const char *path, unsigned flags,
+                            debros_detail *why)
+{
+    struct stat st;
+    char full[DBR_USER_PATH_MAX];
+    bool is_root = strcmp(path, ".") == 0;
+    bool is_folder =
+        is_root || (fstatat(self(fs)->root_fd, path, &st, 0) == 0 && S_ISDIR(st.st_mode));
+    int mode = R_OK | (is_folder ? X_OK : 0) | (flags & DBR_FS_READONLY ? 0 : W_OK);
+    if (!is_refused(fs, path, mode)) {
+        return false;
+    }
+    (void)snprintf(full, sizeof(full), is_root ? "%s" : "%s/%s", fs->root, path);
+    (void)dbr_denied(full, why);
+    return true;
+}
+
+static bool posix_is_denied(struct dbr_fs *fs, const char *path, unsigned flags,
+                            debros_detail *why)
+{
+    struct dbr_refused_path look = {.flags = flags};
+    if (path == NULL) {
+        look = dbr_local_last_refusal(fs);
+    } else {
+        dbr_path_format(look.path, "%s", path);
+    }
+    bool is_denied = look.path[0] != '\0' && explain_refusal(fs, ".", look.flags, why);
+    for (size_t i = 1, len = strlen(look.path); !is_denied && i <= len; i++) {
+        char next = look.path[i];
+        if (next == '/' || next == '\0') {
+            look.path[i] = '\0';
+            is_denied = explain_refusal(fs, look.path, look.flags, why);
+            look.path[i] = next;
+        }
+    }
+    return is_denied;
+}
+
+/* An open file still works after its rights have changed, but nobody can open it again.
+ * That is noted here, because the looks for lost files come by. */
 static int posix_find_file(struct dbr_fs *fs, struct dbr_file *file, const char *path)
 {
     struct stat there;
     struct stat open;
     if (fstatat(self(fs)->root_fd, path, &there, 0) != 0 || fstat(file->fd, &open) != 0) {
         return dbr_local_find_error(fs, path, errno);
+    }
+    bool is_usual = there.st_uid == geteuid() && (there.st_mode & 0600) == 0600;
+    if (!is_usual && is_refused(fs, path, R_OK | W_OK)) {
+        (void)dbr_local_path_error(fs, path, EACCES);
     }
     return there.st_dev == open.st_dev && there.st_ino == open.st_ino ? 0
                                                                       : DEBROS_ENOTFOUND;
@@ -360,6 +421,8 @@ static const struct dbr_fs_ops posix_ops = {
     .is_mount = posix_is_mount,
     .is_displaced = posix_is_displaced,
     .has_hard_link = posix_has_hard_link,
+    .wait_for_rights = dbr_local_wait_for_rights,
+    .is_denied = posix_is_denied,
 };
 
 int dbr_fs_local_create(struct dbr_fs **out, const char *root, debros_detail *detail)
@@ -382,7 +445,9 @@ int dbr_fs_local_create(struct dbr_fs **out, const char *root, debros_detail *de
         return dbr_local_root_error(root, ENOMEM, detail);
     }
     *fs = (struct posix_fs){
-        .local.fs = {.ops = &posix_ops, .root = copy}, .root_fd = fd, .lock_fd = -1};
+        .local = {.fs = {.ops = &posix_ops, .root = copy}, .lock = DBR_MUTEX_INIT},
+        .root_fd = fd,
+        .lock_fd = -1};
     struct stat st;
     fs->device = fstat(fd, &st) == 0 ? st.st_dev : 0;
     if (dbr_user_file_absolute(fs->whole_root, root) != 0) {

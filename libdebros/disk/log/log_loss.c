@@ -3,6 +3,7 @@
  *
  * A lost segment matters only until a snapshot lets it go. So the log leaves a lost last
  * segment for a new one, and names the entries that the snapshot must cover. */
+#include "base/exhaustion.h"
 #include "internal.h"
 #include "record.h"
 
@@ -16,11 +17,18 @@ void dbr_log_lose(struct dbr_log *log, uint64_t number)
     dbr_mutex_unlock(&log->lock);
 }
 
-/* A file that cannot be looked up stops the next start too. */
+/* A file that cannot be looked up stops the next start too. A closed folder has lost
+ * nothing. */
+static bool may_be_there(struct dbr_fs *fs, const char *path)
+{
+    int err = dbr_fs_find(fs, path);
+    return err == 0 || err == DBR_EDENIED;
+}
+
 static bool is_at(struct dbr_fs *fs, struct dbr_file *file, const char *path)
 {
     return fs->ops->find_file(fs, file, path) != DEBROS_ENOTFOUND &&
-           dbr_fs_is_there(fs, path);
+           may_be_there(fs, path);
 }
 
 /* It is not opened again: its close would end the lock of this process. */
@@ -95,7 +103,7 @@ static bool is_whole(struct dbr_fs *fs, const struct dbr_log_segment *segment)
     dbr_log_path(path, segment->number);
     int err = fs->ops->open(fs, &file, path, DBR_FS_READONLY);
     if (err != 0) {
-        return err != DEBROS_ENOTFOUND && dbr_fs_is_there(fs, path);
+        return err != DEBROS_ENOTFOUND && may_be_there(fs, path);
     }
     bool is_cut = fs->ops->size(fs, file, &size) == 0 && size < segment->size;
     bool has_records = !is_cut && has_end(fs, file, segment->end);

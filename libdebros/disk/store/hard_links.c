@@ -71,8 +71,9 @@ static int unshare_all(struct work *w, debros_detail *detail)
                 "the copy of the folder that `cp -al` has made",
                 w->fs->root, path, dbr_exhaustion_text(err));
             dbr_log(w->logger, DEBROS_LOG_WARN, "store", "%s", why.text);
-            shortage =
-                dbr_is_exhaustion(err) ? dbr_detail_set(detail, err, "%s", why.text) : 0;
+            shortage = dbr_is_worth_waiting(err)
+                           ? dbr_detail_set(detail, err, "%s", why.text)
+                           : 0;
         }
     }
     if (n_copied > 0) {

@@ -17,7 +17,7 @@
 /* A shortage passes. */
 bool dbr_keep_needs_spare(int err)
 {
-    return err != 0 && !dbr_is_exhaustion(err);
+    return err != 0 && !dbr_is_worth_waiting(err);
 }
 
 /* A database must never meet the WAL of another one, or lack its own. */
@@ -226,7 +226,7 @@ static int find_begun(char stem[DBR_PATH_MAX], struct dbr_fs *fs, const char *fo
                          is_last && !dbr_fs_is_missing(fs, folder));
     dbr_path_format(path, "%s/%s" PARTIAL, folder, stem);
     int err = dbr_fs_find(fs, path);
-    return err == DEBROS_EACCES ? DEBROS_ENOTFOUND : err;
+    return err == DEBROS_EACCES || err == DBR_EDENIED ? DEBROS_ENOTFOUND : err;
 }
 
 /* Once the database has moved, its WAL must follow it to the same folder. */
@@ -307,7 +307,7 @@ int dbr_keep_erased(struct dbr_fs *fs, const char *name, debros_detail *detail)
 
 /* ---- Files that no member has written ---- */
 
-/* It fails only if memory or file handles run out. SQLite meets other errors again. */
+/* It fails only for a shortage (exhaustion.h). SQLite meets other errors again. */
 static int is_foreign(struct dbr_fs *fs, const char *path, bool *out)
 {
     uint8_t first[DBR_PAGE_SIZE] = {0};

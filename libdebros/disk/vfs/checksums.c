@@ -109,7 +109,7 @@ static int read_block(struct dbr_checksums *c, uint32_t number, uint8_t *data)
         err = got < 0 ? (int)got : 0;
         c->fs->ops->close(c->fs, file);
     }
-    if (dbr_is_exhaustion(err)) {
+    if (dbr_is_worth_waiting(err)) {
         return err;
     }
     return is_block(c, number, data) ? 0 : rebuild_block(c, number, data);

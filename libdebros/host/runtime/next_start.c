@@ -2,8 +2,10 @@
 
 #include <string.h>
 
+#include "base/check.h"
 #include "base/exhaustion.h"
 #include "health/host.h"
+#include "log/log.h"
 #include "runtime/cluster_file.h"
 #include "runtime/identity.h"
 #include "runtime/node.h"
@@ -40,6 +42,49 @@ static bool has_bad_cluster_file(const debros_node *node)
                     : !dbr_is_exhaustion(err);
 }
 
+/* 0: the replica at this place is of group 0, or not open. */
+static uint32_t open_group_at(debros_node *node, size_t i)
+{
+    const struct dbr_replica_workers *replica = dbr_workers_at(node, i);
+    uint32_t group = atomic_load(&replica->group);
+    return i != 0 && !atomic_load(&replica->is_closing) ? group : 0;
+}
+
+/* `replica`: its folder, or "" for group 0. */
+static bool has_denied_folder(debros_node *node, const char *replica, debros_detail *why)
+{
+    static const char *const folders[] = {DBR_LOG_FOLDER, DBR_DB_FOLDER,
+                                          DBR_VFS_TEMPORARY, DBR_IMAGE_FOLDER};
+    bool is_denied = false;
+    for (size_t i = 0; !is_denied && i < DBR_COUNT(folders); i++) {
+        char path[DBR_PATH_MAX];
+        dbr_path_format(path, "%s%s%s", replica, *replica != '\0' ? "/" : "", folders[i]);
+        is_denied = dbr_fs_is_denied(node->fs, path, 0, why);
+    }
+    return is_denied;
+}
+
+/* The looks for lost files pass the segments and databases, and note each refusal. */
+static bool find_denied(debros_node *node, debros_detail *why)
+{
+    struct dbr_fs *fs = node->fs;
+    bool has_key = node->has_key_file && node->config.c.identity_path == NULL;
+    bool is_denied = dbr_fs_is_denied(fs, DBR_FS_LOCK_FILE, 0, why) ||
+                     dbr_fs_is_denied(fs, DBR_CLUSTER_FILE, DBR_FS_READONLY, why) ||
+                     (has_key && dbr_fs_is_denied(fs, KEY_FILE, DBR_FS_READONLY, why)) ||
+                     dbr_fs_is_denied(fs, DBR_GROUPS_FOLDER, 0, why) ||
+                     has_denied_folder(node, "", why);
+    for (size_t i = 1; !is_denied && i < dbr_workers_count(node); i++) {
+        char folder[DBR_PATH_MAX];
+        uint32_t group = open_group_at(node, i);
+        if (group != 0) {
+            dbr_replica_folder_path(folder, group, dbr_workers_at(node, i)->number);
+            is_denied = has_denied_folder(node, folder, why);
+        }
+    }
+    return is_denied || dbr_fs_is_denied(fs, NULL, 0, why);
+}
+
 static const char *find_bad_file(debros_node *node)
 {
     struct dbr_next_start *next = &node->next_start;
@@ -55,11 +100,10 @@ static const char *find_bad_file(debros_node *node)
         return DBR_MADE_FILE;
     }
     for (size_t i = 0; i < dbr_workers_count(node); i++) {
-        const struct dbr_replica_workers *replica = dbr_workers_at(node, i);
-        uint32_t group = atomic_load(&replica->group);
-        bool is_open = i == 0 || (group != 0 && !atomic_load(&replica->is_closing));
-        if (is_open &&
-            dbr_replica_runs_is_old(next->path, node->fs, group, replica->number)) {
+        uint32_t group = open_group_at(node, i);
+        uint64_t number = dbr_workers_at(node, i)->number;
+        if ((i == 0 || group != 0) &&
+            dbr_replica_runs_is_old(next->path, node->fs, group, number)) {
             next->is_of_replica = i != 0;
             return next->path;
         }
@@ -73,7 +117,9 @@ void dbr_next_start_measure(debros_node *node, struct dbr_host *host, dbr_time n
     if (next->look_at <= now) {
         next->look_at = dbr_time_add(now, LOOK_MS);
         next->bad_file = find_bad_file(node);
+        next->is_denied = find_denied(node, &next->denied);
     }
     host->bad_file = next->bad_file;
+    host->denied = next->is_denied ? next->denied.text : NULL;
     host->cannot_start = next->bad_file != NULL && !next->is_of_replica;
 }

@@ -45,7 +45,7 @@ void dbr_node_fail(debros_node *node, int status, int reason, const char *detail
         return;
     }
     node->ending = true;
-    node->end_status = status;
+    node->end_status = dbr_public_status(status);
     (void)dbr_detail_reason(&node->end_detail, reason,
                             dbr_detail_set(&node->end_detail, status, "%s", detail));
     dbr_log(&node->logger, DEBROS_LOG_ERROR, MODULE, "the node stops: %s",

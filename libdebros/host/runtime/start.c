@@ -81,10 +81,14 @@ static int check_folder(debros_node *node, debros_detail *detail)
                               strerror(number));
     }
     if (!is_member && c->invite == NULL) {
+        (void)snprintf(path, sizeof(path), "%s/%s/_system.db", c->data_dir,
+                       DBR_DB_FOLDER);
         return dbr_detail_set(
-            detail, DEBROS_ESTATE,
-            "%s does not belong to a cluster: run debros init or debros join INVITE",
-            c->data_dir);
+            detail, DEBROS_ESTATE, "%s %s", c->data_dir,
+            dbr_user_file_find(path) == 0
+                ? "has data, but no cluster.json: put that file back, or repeat an init "
+                  "or a join that was interrupted"
+                : "does not belong to a cluster: run debros init or debros join INVITE");
     }
     if (is_member && c->invite != NULL && is_of_own_cluster(c->invite, c->data_dir)) {
         c->invite = NULL; /* a used token stays in the settings of a program */
@@ -407,6 +411,7 @@ static int open_member(debros_node *node, debros_detail *detail)
         dbr_log_forget_state(node->log);
         dbr_peer_cache_batch_finish(&node->peer_cache.found);
         dbr_core_full(node->core, dbr_store_full(node->store));
+        dbr_fs_wait_for_rights(node->fs);
         err = dbr_workers_start(node);
         err = err != 0 ? err : dbr_host_replicas_start(node);
     }

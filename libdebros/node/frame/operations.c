@@ -5,6 +5,7 @@
 #include "access/access.h"
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/exhaustion.h"
 #include "base/hash.h"
 #include "cluster/commands.h"
 #include "cluster/message.h"
@@ -188,7 +189,7 @@ void dbr_operation_done(struct dbr_core *core, struct dbr_operation *op, int sta
         detail = text;
         request->reason = DEBROS_REASON_OUTCOME_UNKNOWN;
     }
-    request->status = status;
+    request->status = dbr_public_status(status);
     dbr_core_stats_end(core, op, now);
     if (detail != NULL && detail[0] != '\0') {
         request->detail = dbr_arena_strdup(&request->arena, detail);

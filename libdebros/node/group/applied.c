@@ -144,6 +144,9 @@ static void tell_operator(const struct dbr_group *group, const struct dbr_apply_
 
 void dbr_applied_take(struct dbr_group *group, struct dbr_apply_job *job, dbr_time now)
 {
+    if (job->status == DBR_EDENIED && dbr_apply_job_is_write(job)) {
+        dbr_disk_part_give_way(group, now);
+    }
     if (dbr_apply_job_is_write(job) && job->type != DBR_APPLY_EXECUTE) {
         lane_done(group, job, now);
         return;

@@ -11,6 +11,8 @@
 #include "sql/write/room.h"
 #include "transfer/transfer.h"
 
+#define GIVE_WAY_MAX_MS 24000U
+
 /* The place of the voter that should lead instead; n_servers: none. A full disk refuses
  * even the writes that keep the cluster alive, so then each other disk is better. */
 static size_t find_next(const struct dbr_group *group,
@@ -64,6 +66,36 @@ static void hand_over(struct dbr_group *group, dbr_time now)
                 " bytes free: another voter takes over; make room on this disk",
                 part->measured.free);
     }
+}
+
+/* The next leader may have the same fault. So the pauses grow. */
+void dbr_disk_part_give_way(struct dbr_group *group, dbr_time now)
+{
+    struct dbr_disk_part *part = &group->disk;
+    if (group->consensus == NULL || !dbr_group_leads(group) || now < part->give_way_at) {
+        return;
+    }
+    if (dbr_group_transfer(group, 0, now) != 0) {
+        part->give_way_at = dbr_time_add(now, DBR_DISK_MEASURE_MS);
+        return;
+    }
+    bool repeats = now < dbr_time_add(part->give_way_at, GIVE_WAY_MAX_MS);
+    uint32_t pause = repeats ? 2 * part->give_way_ms : 0;
+    part->give_way_ms = pause < DBR_DISK_HAND_OVER_MS ? DBR_DISK_HAND_OVER_MS
+                        : pause < GIVE_WAY_MAX_MS     ? pause
+                                                      : GIVE_WAY_MAX_MS;
+    part->give_way_at = dbr_time_add(now, part->give_way_ms);
+    dbr_log(group->config.logger, DEBROS_LOG_WARN, "store",
+            "this leader cannot use its files now: another voter takes over; see `debros "
+            "health`");
+}
+
+/* Its log or its applier waits, and it has become the leader again, or has stayed so. For
+ * a full disk, hand_over() knows which voter is better. */
+static bool leads_and_waits(const struct dbr_group *group)
+{
+    return group->short_of != 0 && group->short_of != DEBROS_ENOSPC &&
+           group->consensus != NULL && dbr_group_leads(group);
 }
 
 static bool is_filled(const struct dbr_group *group)
@@ -172,13 +204,23 @@ void dbr_disk_part_tell(struct dbr_group *group)
 
 dbr_time dbr_disk_part_deadline(const struct dbr_group *group)
 {
-    return group->is_stopping || group->has_failed ? DBR_TIME_NEVER
-                                                   : group->disk.measure_at;
+    const struct dbr_disk_part *part = &group->disk;
+    if (group->is_stopping || group->has_failed) {
+        return DBR_TIME_NEVER;
+    }
+    return leads_and_waits(group) ? dbr_time_min(part->measure_at, part->give_way_at)
+                                  : part->measure_at;
 }
 
 void dbr_disk_part_expire(struct dbr_group *group, dbr_time now)
 {
-    if (dbr_disk_part_deadline(group) <= now) {
+    if (dbr_disk_part_deadline(group) > now) {
+        return;
+    }
+    if (leads_and_waits(group)) {
+        dbr_disk_part_give_way(group, now);
+    }
+    if (group->disk.measure_at <= now) {
         group->disk.measure_at = DBR_TIME_NEVER;
         dbr_repair_look_now(group);
     }

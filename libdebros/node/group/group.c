@@ -353,6 +353,9 @@ void dbr_group_query_done(struct dbr_group *group, struct dbr_query_job *job,
     if (job->is_damaged) {
         dbr_repair_look_now(group);
     }
+    if (job->is_denied) {
+        dbr_disk_part_give_way(group, now);
+    }
     dbr_sql_query_done(group->sql, job, now);
 }
 

@@ -139,6 +139,7 @@ int dbr_health_view(const struct dbr_core *core, struct dbr_request *request,
     dbr_health_check_loop(&v);
     dbr_health_check_flush(&v);
     dbr_health_check_disk(&v);
+    dbr_health_check_permissions(&v);
     dbr_health_check_quorum(&v);
     dbr_health_check_leader(&v);
     dbr_health_check_peers(&v);

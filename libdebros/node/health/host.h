@@ -18,6 +18,7 @@ struct dbr_host {
     const char *apply_detail;  /* the reason */
     const char *bad_file;      /* it would stop the next start. NULL: none */
     bool cannot_start;         /* it would stop more than one replica */
+    const char *denied;        /* why the node may not use a file. NULL: it may */
     bool is_displaced;         /* another folder has the name of the data folder */
     bool lacks_memory_limit;   /* SQLite does not use our allocator */
     bool makes_backups;

@@ -42,6 +42,19 @@ void dbr_health_check_flush(struct dbr_checks *v)
     }
 }
 
+/* The name of a file can be that of another tenant's namespace. */
+void dbr_health_check_permissions(struct dbr_checks *v)
+{
+    if (v->host->denied != NULL) {
+        dbr_checks_add(v, "permissions", "files", 1, 0);
+        dbr_checks_judge(v, DEBROS_DEGRADED,
+                         "%s. Writes wait if they need it, and a start can fail",
+                         v->caller->kind == DBR_CALLER_TENANT
+                             ? "this member may not use one of its files"
+                             : v->host->denied);
+    }
+}
+
 void dbr_health_check_disk(struct dbr_checks *v)
 {
     const struct dbr_host *host = v->host;

@@ -7,6 +7,7 @@
 void dbr_health_check_loop(struct dbr_checks *v);
 void dbr_health_check_flush(struct dbr_checks *v);
 void dbr_health_check_disk(struct dbr_checks *v);
+void dbr_health_check_permissions(struct dbr_checks *v);
 void dbr_health_check_backup(struct dbr_checks *v);
 void dbr_health_check_queue(struct dbr_checks *v);
 void dbr_health_check_statements(struct dbr_checks *v, const struct dbr_caller *caller);

@@ -263,17 +263,21 @@ void dbr_health_check_next_start(struct dbr_checks *v)
     for (size_t i = 0; i < v->n; i++) {
         has_worse = has_worse || strcmp(v->checks[i].name, "replica") == 0;
     }
-    if (v->host->bad_file == NULL || has_worse) {
+    /* A file that the node may not read looks changed. */
+    if (v->host->bad_file == NULL || v->host->denied != NULL || has_worse) {
         return;
     }
     dbr_short_ids_add(v, &self, dbr_peer_id_text(&v->core->self, id));
     dbr_checks_add(v, "replica", "faults", 1, 0);
     dbr_checks_judge(v, DEBROS_DEGRADED,
-                     "on this member, %s: %s was deleted or changed, so the next start "
-                     "would fail: keep it running, and put the file back, or replace "
-                     "this member",
-                     self.text, v->host->bad_file);
+                     "on this member, %s: %s was deleted or changed, so %s: keep it "
+                     "running, and put the file back, or replace this member",
+                     self.text, v->host->bad_file,
+                     v->host->cannot_start ? "the next start would fail"
+                                           : "its replica would stop at the next start");
 }
+
+#define MEND_PERMISSION "keep it running, mend what `permissions` names, and ask again"
 
 /* Each group needs a majority without the replicas that have lost their logs. */
 static bool may_restart(const struct dbr_checks *v)
@@ -292,6 +296,9 @@ static bool may_restart(const struct dbr_checks *v)
 
 static const char *advise_on_lost_log(const struct dbr_checks *v)
 {
+    if (v->host->denied != NULL) {
+        return MEND_PERMISSION;
+    }
     if (may_restart(v)) {
         return "make backups, and restart this member: it gets a new replica";
     }
@@ -337,7 +344,9 @@ void dbr_health_check_replica(struct dbr_checks *v)
         advice = "a key with a role for * sees which one";
     } else if (advice[0] == '\0') {
         advice = "it repairs itself from the other replicas: keep all members running";
-    } else if (v->host->cannot_start) { /* the advice of a repair can be a restart */
+    } else if (v->host->denied != NULL) { /* the advice of a repair can be a restart */
+        advice = MEND_PERMISSION;
+    } else if (v->host->cannot_start) {
         (void)snprintf(words, sizeof(words),
                        "%s was deleted or changed too: keep this member running, and put "
                        "the file back",

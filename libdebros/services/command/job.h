@@ -285,6 +285,7 @@ struct dbr_query_job {
     uint8_t n_evictions;         /* the executor's: it has lost its only slot so often */
     struct dbr_sql_reply *reply; /* out */
     bool is_damaged; /* out: it has failed by a fault of this replica: damage.h */
+    bool is_denied;  /* out: this member may not use a file that it needs */
     bool is_blocked; /* out: an earlier read of its transaction has not ended yet */
     struct dbr_arena arena;      /* owns ns, statement and signers */
 };

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "base/alloc.h"
+#include "base/exhaustion.h"
 #include "base/text.h"
 
 #define DETAIL_MAX 1024
@@ -61,7 +62,7 @@ int dbr_sql_reply_fail(struct dbr_sql_reply *reply, int err, const char *format,
     size_t len = dbr_text_format(text, sizeof(text), format, args);
     va_end(args);
     const char *detail = dbr_arena_strndup(&reply->arena, text, len);
-    reply->status = err;
+    reply->status = dbr_public_status(err);
     reply->reason = 0;
     reply->detail = detail == NULL ? "" : detail;
     reply->results = NULL;

@@ -70,6 +70,16 @@ class FilesOfTheStart(Case):
         for name in ("identity.key", "cluster.json", "groups/made"):
             self.change(name, b"")
 
+    def test_commands_do_not_advise_an_init(self):
+        names = ("peer.info", "cluster.json")
+        away = {name: self.path(1, name).rename(Path(self.folder, name)) for name in names}
+        self.assertIn("a node runs in", self.cluster.run(1, "status").stderr)
+        self.cluster.stop()
+        self.assertIn("has data, but no", run("node", "--data-dir", self.cluster.dir(1)).stderr)
+        for name, path in away.items():
+            path.rename(Path(self.cluster.dir(1), name))
+        self.cluster.start()
+
     @soak
     def test_counts_of_runs(self):
         for pattern in ("log/runs", "groups/1-*/log/runs"):

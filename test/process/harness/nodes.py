@@ -139,6 +139,16 @@ class PoorNodes(Nodes):
         self.processes[n] = Process("node", *own, *more, inside=inside)
 
 
+class ModestNodes(Nodes):
+    """The modes of files hold for them, also if the tests run as root."""
+
+    def launch(self, n: int, *more: str) -> None:
+        own = ("--data-dir", self.dir(n), "--listen", self.listen(n))
+        without = ("setpriv", "--bounding-set=-dac_override,-dac_read_search")
+        inside = without if os.geteuid() == 0 else ()
+        self.processes[n] = Process("node", *own, *more, inside=inside, **self.env(n))
+
+
 class Load:
     """load.c, `writers` of them for each node that it talks to first."""
     first = 0  # no writer is used twice: what one of them sent may come late

@@ -192,7 +192,8 @@ int dbr_checkpoint_read(struct dbr_checkpoint *out, struct dbr_buf *content,
     struct dbr_checkpoint copy;
     struct dbr_buf bytes = {0};
     int err = read_one(out, content, fs, DBR_CHECKPOINT_PATH);
-    if ((err == 0 || err == DEBROS_EIO || err == DEBROS_ENOTFOUND) &&
+    bool is_useless = err == DEBROS_EIO || err == DEBROS_ENOTFOUND || err == DBR_EDENIED;
+    if ((err == 0 || is_useless) &&
         read_one(&copy, &bytes, fs, DBR_CHECKPOINT_COPY) == 0 &&
         (err != 0 || newest_index(copy) > newest_index(*out))) {
         dbr_buf_finish(content);
@@ -264,7 +265,7 @@ int dbr_checkpoint_from_sums(struct dbr_checkpoint *out, struct dbr_buf *content
     }
     dbr_buf_finish(&file);
     dbr_reader_init(&out->rest, dbr_bytes(content->data, content->len));
-    return content->failed ? DEBROS_ENOMEM : dbr_is_exhaustion(err) ? err : 0;
+    return content->failed ? DEBROS_ENOMEM : dbr_is_worth_waiting(err) ? err : 0;
 }
 
 /* A snapshot can bring databases that are ahead of its index. Then the copy in log/ knows

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/detail.h"
+#include "base/exhaustion.h"
 #include "os/clock.h"
 #include "store/internal.h"
 #include "store/read/read.h"
@@ -295,6 +296,7 @@ static bool query(struct dbr_store *store, struct dbr_query_job *job, size_t rea
     int err = is_idle ? wake_and_enter(store, job, &ns, &detail) : 0;
     if (err != 0) {
         (void)dbr_sql_reply_fail(reply, err, "%s", detail.text);
+        job->is_denied = err == DBR_EDENIED;
         return err == DEBROS_ELIMIT;
     }
     job->is_damaged = differs(store, ns);
@@ -321,6 +323,7 @@ static bool query(struct dbr_store *store, struct dbr_query_job *job, size_t rea
     if (err != 0) {
         (void)dbr_sql_reply_fail(reply, err, "%s", detail.text);
         reply->reason = debros_detail_reason(&detail);
+        job->is_denied = err == DBR_EDENIED;
     }
     if (ns != NULL && dbr_checks_met() != NULL) {
         fail_by_damage(store, job, ns, reader);

@@ -116,7 +116,7 @@ static int follow_move(const struct dbr_talk *t, struct writes *writes, struct w
     for (unsigned n = 0; err == DEBROS_ECONFLICT && n < MOVES_MAX; n++) {
         if (w->sent.log == w->seen->log && w->sent.index == w->seen->index) {
             struct dbr_restore_seen again = *writes->seen; /* it may be of another life */
-            err = dbr_restore_see_again(t, &again);
+            err = dbr_restore_see(t, &again);
             if (err != 0) {
                 return err;
             }
@@ -133,7 +133,7 @@ static int write_done(const struct dbr_talk *t, struct writes *writes, struct wr
         return 0;
     }
     int err = await_write(t, &w->req);
-    if (err == DEBROS_ECONFLICT && w->seen != NULL) {
+    if (err == DEBROS_ECONFLICT && w->seen != NULL && writes->seen->life != 0) {
         err = follow_move(t, writes, w);
     }
     if (err == DEBROS_EINVAL && w->req.ns != t->ns &&

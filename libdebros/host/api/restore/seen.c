@@ -5,7 +5,8 @@
 #include "base/detail.h"
 #include "command/command.h"
 
-#define AT_ONCE 16U /* questions */
+#define AT_ONCE    16U /* questions */
+#define LIFE_TRIES 6U
 
 struct question {
     debros_sql req;
@@ -68,20 +69,17 @@ static int ask_all(const struct dbr_talk *t, struct dbr_restore_seen *seen)
 int dbr_restore_see(const struct dbr_talk *t, struct dbr_restore_seen *seen)
 {
     int err = ask_all(t, seen);
-    return err == 0 ? dbr_life_check(t, seen->life) : err;
-}
-
-int dbr_restore_see_again(const struct dbr_talk *t, struct dbr_restore_seen *seen)
-{
-    int err = ask_all(t, seen);
-    if (err != 0) {
+    if (err != 0 || seen->life == 0) {
         return err;
     }
-    uint64_t life = dbr_life_ask(t);
-    return life != 0 && seen->life != 0
-               ? dbr_life_compare(t, seen->life, life)
-               : dbr_detail_set(t->detail, DEBROS_ECONFLICT,
-                                "the namespace %s was moved or dropped meanwhile, and "
-                                "group 0 does not tell which: begin again",
-                                t->ns);
+    uint64_t life = 0;
+    for (unsigned n = 0; life == 0 && n < LIFE_TRIES; n++) {
+        life = dbr_life_ask(t);
+    }
+    return life != 0 ? dbr_life_compare(t, seen->life, life)
+                     : dbr_detail_set(t->detail, DEBROS_ECONFLICT,
+                                      "group 0 does not confirm that the namespace %s is "
+                                      "still the same: see `debros health`, and begin "
+                                      "again",
+                                      t->ns);
 }

@@ -16,9 +16,7 @@ struct dbr_restore_seen {
 };
 
 /* Asks the group of each part, and then checks the life. So no entry is of a later one.
- * ECONFLICT: the namespace was dropped. */
+ * ECONFLICT: the namespace was dropped, or may be. A `life` of 0 is not checked. */
 int dbr_restore_see(const struct dbr_talk *t, struct dbr_restore_seen *seen);
-/* The same after a refusal, whose cause may be a move. Now the life must be known. */
-int dbr_restore_see_again(const struct dbr_talk *t, struct dbr_restore_seen *seen);
 
 #endif
