@@ -391,6 +391,9 @@ void copy_through_file(debros::Node &node, const Args &args)
     try {
         node.restore(file);
     } catch (const debros::Error &error) {
+        if (error.err() == DEBROS_ECONFLICT || error.err() == DEBROS_ENOTFOUND) {
+            throw; // the name may be another's by now
+        }
         std::string why = interrupted() ? "interrupted" : describe(error);
         throw Failure(interrupted() ? exit_interrupted : exit_code(error.err()),
                       why + "; the copy is not complete: erase it with `debros ns drop " +

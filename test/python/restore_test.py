@@ -192,6 +192,13 @@ class KeysOnTheirWay(unittest.TestCase):
         group = self.db.show_namespace("first_of_group").group
         self.none_reaches_the_next({"group": 0}, {"group": group}, range(1, 100))
 
+    def test_none_reaches_the_next_namespace_after_the_check_of_the_file(self):
+        self.db.create_namespace("early")
+        step = AtStep(1, functools.partial(self.create_again, "early", {}))
+        with self.assertRaisesRegex(debros.ConflictError, "dropped meanwhile"):
+            self.db.namespace("early").restore(self.path, progress=step)
+        self.assertEqual(self.db.show_namespace("early").keys, 0)
+
     def test_they_follow_a_move(self):
         self.db.create_namespace("moves")
         step = AtStep(2, lambda: self.db.move_namespaces("moves"))

@@ -152,9 +152,9 @@ int dbr_fs_remove_if_there(struct dbr_fs *fs, const char *path);
 /* From now on, a refusal of the system is DBR_EDENIED, and work waits until somebody
  * mends it. Until then it is EIO: a start fails, or goes on without that file. */
 void dbr_fs_wait_for_rights(struct dbr_fs *fs);
-/* It is known that this process may not use the path, or a folder on its way. `why` then
- * names the first such one, and its owner. `flags`: 0 or DBR_FS_READONLY. A `path` of
- * NULL stands for the last one that was refused. */
+/* It is known that this process may not use the path, or a folder on its way. `why`, if
+ * not NULL, then names the first such one, and its owner. `flags`: 0 or DBR_FS_READONLY.
+ * A `path` of NULL stands for the last one that was refused. */
 bool dbr_fs_is_denied(struct dbr_fs *fs, const char *path, unsigned flags,
                       debros_detail *why);
 

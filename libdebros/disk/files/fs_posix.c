@@ -249,8 +249,10 @@ static bool explain_refusal(struct dbr_fs *fs, const char *path, unsigned flags,
     if (!is_refused(fs, path, mode)) {
         return false;
     }
-    (void)snprintf(full, sizeof(full), is_root ? "%s" : "%s/%s", fs->root, path);
-    (void)dbr_denied(full, why);
+    if (why != NULL) {
+        (void)snprintf(full, sizeof(full), is_root ? "%s" : "%s/%s", fs->root, path);
+        (void)dbr_denied(full, why);
+    }
     return true;
 }
 

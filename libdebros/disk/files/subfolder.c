@@ -146,6 +146,14 @@ static bool sub_has_hard_link(struct dbr_fs *fs, const char *path)
     return dbr_fs_has_hard_link(parent(fs), inside(fs, full, path));
 }
 
+static bool sub_is_denied(struct dbr_fs *fs, const char *path, unsigned flags,
+                          debros_detail *why)
+{
+    char full[FULL_MAX];
+    return dbr_fs_is_denied(parent(fs), path != NULL ? inside(fs, full, path) : NULL,
+                            flags, why);
+}
+
 static int sub_lock(struct dbr_fs *fs)
 {
     (void)fs;
@@ -174,6 +182,7 @@ static const struct dbr_fs_ops ops = {
     .lock = sub_lock,
     .is_displaced = sub_is_displaced,
     .has_hard_link = sub_has_hard_link,
+    .is_denied = sub_is_denied,
 };
 
 int dbr_subfolder_init(struct dbr_subfolder *folder, struct dbr_fs *parent,

@@ -12,6 +12,7 @@
 #include "store/write/proposed.h"
 #include "vfs/wal_dirty.h"
 
+#define LOOK_MS       500 /* between two looks at the permissions */
 #define MEASURE_MS    20  /* between two measurements: each visits all open ones */
 #define PAGE_OVERHEAD 32u /* bytes of its frame in the WAL, or of its head in the log */
 #define FRAME_SIZE    (DBR_PAGE_SIZE + 24u)
@@ -153,6 +154,15 @@ static void limit_dirty(const struct dbr_store *store)
     pool->allowed = (size_t)at_most(room / n / DIRTY_SHARE / DBR_PAGE_SIZE, pool->max);
 }
 
+/* The open files still work, but the next segment or checkpoint will wait. */
+static bool has_closed_folder(struct dbr_store *store, int64_t now_ms)
+{
+    return now_ms / LOOK_MS == store->measured_ms / LOOK_MS
+               ? store->disk.is_denied
+               : dbr_fs_is_denied(store->fs, DBR_LOG_FOLDER, 0, NULL) ||
+                     dbr_fs_is_denied(store->fs, DBR_DB_FOLDER, 0, NULL);
+}
+
 void dbr_disk_measure(struct dbr_store *store, bool must)
 {
     const struct dbr_store_config *config = &store->config;
@@ -165,6 +175,7 @@ void dbr_disk_measure(struct dbr_store *store, bool must)
     uint64_t usual = config->log_bytes + 2 * (uint64_t)dbr_log_segment_size(store->log);
     uint64_t reserve = reserve_of(config, space);
     struct dbr_log_loss loss = dbr_log_look(store->log);
+    bool is_denied = has_closed_folder(store, now_ms);
     store->measured_ms = now_ms;
     store->disk =
         (struct dbr_disk){.free = space.free,
@@ -176,6 +187,7 @@ void dbr_disk_measure(struct dbr_store *store, bool must)
                           .index = atomic_load(&store->applied),
                           .lost_below = loss.below,
                           .lacks_log = loss.is_lost,
+                          .is_denied = is_denied,
                           .is_full = space.free < at_most(FULL_BYTES, reserve / 16)};
     count_databases(&store->disk, store);
     dbr_vfs_keep_free(store->vfs, reserve / DBR_DISK_KEPT_SHARE);

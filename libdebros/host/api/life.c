@@ -13,14 +13,17 @@ uint64_t dbr_life_ask(const struct dbr_talk *t)
     return life;
 }
 
+int dbr_life_dropped(const struct dbr_talk *t)
+{
+    return dbr_detail_set(t->detail, DEBROS_ECONFLICT,
+                          "the namespace %s was dropped meanwhile, so the copy can be "
+                          "incomplete: begin again",
+                          t->ns);
+}
+
 int dbr_life_compare(const struct dbr_talk *t, uint64_t life, uint64_t now)
 {
-    return life == 0 || now == 0 || now == life
-               ? 0
-               : dbr_detail_set(t->detail, DEBROS_ECONFLICT,
-                                "the namespace %s was dropped meanwhile, so the copy can "
-                                "be incomplete: begin again",
-                                t->ns);
+    return life == 0 || now == 0 || now == life ? 0 : dbr_life_dropped(t);
 }
 
 int dbr_life_check(const struct dbr_talk *t, uint64_t life)

@@ -10,6 +10,8 @@
 /* A number that changes when t->ns is created or undropped. 0: it is not known, as at a
  * member before 0.10.34. */
 uint64_t dbr_life_ask(const struct dbr_talk *t);
+/* Returns ECONFLICT, with its text. */
+int dbr_life_dropped(const struct dbr_talk *t);
 /* ECONFLICT: the namespace has another one now. */
 int dbr_life_compare(const struct dbr_talk *t, uint64_t life, uint64_t now);
 /* The same with an own question. */

@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 
+#include "base/exhaustion.h"
 #include "consensus/consensus.h"
 #include "group/applier.h"
 #include "group/internal.h"
@@ -75,7 +76,8 @@ void dbr_disk_part_give_way(struct dbr_group *group, dbr_time now)
     if (group->consensus == NULL || !dbr_group_leads(group) || now < part->give_way_at) {
         return;
     }
-    if (dbr_group_transfer(group, 0, now) != 0) {
+    uint64_t next = dbr_quorum_next_leader(group, now);
+    if (next == 0 || dbr_consensus_transfer(group->consensus, next, now) != 0) {
         part->give_way_at = dbr_time_add(now, DBR_DISK_MEASURE_MS);
         return;
     }
@@ -181,6 +183,7 @@ void dbr_disk_part_tell(struct dbr_group *group)
     const struct dbr_disk share = share_of(group);
     const struct dbr_disk *disk = &share;
     bool is_full = disk->is_full || group->short_of == DEBROS_ENOSPC;
+    bool is_denied = disk->is_denied || group->short_of == DBR_EDENIED;
     /* The leader counts the changes that wait in tmp/ itself. */
     const struct dbr_disk_room room = {.free_bytes = disk->free + disk->temporary,
                                        .owed_bytes = disk->owed,
@@ -188,6 +191,7 @@ void dbr_disk_part_tell(struct dbr_group *group)
                                        .reserve_bytes = disk->reserve,
                                        .index = disk->index,
                                        .is_full = is_full,
+                                       .is_denied = is_denied,
                                        .lacks_log = disk->lacks_log};
     const struct dbr_retention_limits limits = {.max_bytes = max_retained(group),
                                                 .room_bytes =

@@ -23,7 +23,7 @@ static bool is_fit(const struct dbr_group *group,
            dbr_consensus_match_index(group->consensus, assignment->number) != 0 &&
            !dbr_consensus_lags(group->consensus, assignment->number) &&
            room.index + DBR_VOTERS_LAG_MAX >= group->applier.applied &&
-           !dbr_disk_room_is_filled(&room) &&
+           !dbr_disk_room_is_filled(&room) && !room.is_denied &&
            !dbr_repair_is_worse(group, assignment->number) &&
            dbr_sqlite_builds_is_ours(group, &assignment->peer);
 }

@@ -90,6 +90,7 @@ uint64_t dbr_quorum_next_leader(const struct dbr_group *group, dbr_time now)
         uint64_t match = dbr_consensus_match_index(group->consensus, server->id);
         if (server->id != group->server && match > most &&
             dbr_quorum_may_lead(group, server) &&
+            !dbr_consensus_room_of(group->consensus, server->id).is_denied &&
             dbr_quorum_reaches(group, &status, server, now)) {
             best = server->id;
             most = match;

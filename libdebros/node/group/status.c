@@ -132,7 +132,7 @@ struct dbr_server_status dbr_group_server_status(const struct dbr_group *group,
         .has_damage = has_damage,
         .awaits_repair = has_damage && !group->repair.is_final,
         .lags = dbr_consensus_lags(group->consensus, server) ||
-                dbr_lag_lacks_room(group->consensus, server)};
+                dbr_lag_lacks_room(group->consensus, server) || room.is_denied};
 }
 
 uint64_t dbr_group_applied(const struct dbr_group *group)

@@ -134,8 +134,8 @@ void dbr_health_check_followers(struct dbr_checks *v)
                          dbr_short_ids_text(&full));
     } else if (behind.n > 0) {
         dbr_checks_judge(v, DEBROS_DEGRADED,
-                         "members are far behind this leader, or their disks are full: "
-                         "%s; " WAIT_FOR_IT,
+                         "members are far behind this leader, or their disks are full or "
+                         "closed to them: %s; " WAIT_FOR_IT,
                          dbr_short_ids_text(&behind));
     } else if (voters > 0) {
         dbr_checks_judge(v, DEBROS_DEGRADED,

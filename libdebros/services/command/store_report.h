@@ -43,6 +43,7 @@ struct dbr_disk {
     uint64_t lost_below; /* with `lacks_log`: see struct dbr_log_loss */
     bool is_full;        /* almost nothing is free */
     bool lacks_log;      /* it has lost a file */
+    bool is_denied;      /* this process may not use log/ or db/ */
     bool has_fault;      /* a job MEASURE tells which: damage.h */
 };
 

@@ -55,6 +55,7 @@ struct dbr_disk_room {
     uint64_t index;         /* the databases held this entry when it was measured */
     bool is_full;           /* it cannot write at all */
     bool lacks_log;         /* its log has lost a file, so it cannot start again */
+    bool is_denied;         /* it lacks a permission, so its writes wait, or soon will */
 };
 
 #define DBR_DISK_SMALL_WRITE 65536U /* bytes of the disk, in the share of each replica */

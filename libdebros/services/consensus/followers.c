@@ -89,5 +89,6 @@ struct dbr_disk_room dbr_consensus_room_of(const struct dbr_consensus *c, uint64
     struct dbr_disk_room room = tells_none ? c->room : f->room;
     room.is_full = f->room.is_full;
     room.lacks_log = f->room.lacks_log;
+    room.is_denied = f->room.is_denied;
     return room;
 }

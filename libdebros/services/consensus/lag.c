@@ -43,7 +43,7 @@ static bool is_weak(const struct dbr_consensus *c, uint64_t id)
     struct dbr_disk_room room = dbr_consensus_room_of(c, id);
     return dbr_consensus_lags(c, id) || dbr_follower_is_silent(c, id) ||
            dbr_disk_room_is_filled(&room) || dbr_disk_room_is_at_reserve(&room) ||
-           room.lacks_log;
+           room.lacks_log || room.is_denied;
 }
 
 uint32_t dbr_consensus_lagging_voters(const struct dbr_consensus *c)

@@ -119,6 +119,25 @@ class AllThree(Case):
             eventually(lambda: self.cluster.status(n)["term"] > term, timeout=10)
             eventually(self.cluster.writes, leader, "2s", timeout=20)
 
+    def test_a_closed_voter_does_not_count(self):
+        other = self.cluster.read(2, "peer.info").splitlines()[0].rpartition("/")[2]
+
+        def answers(code):
+            return self.cluster.run(2, "cluster", "can-stop", other).returncode == code
+
+        for n, pattern in (1, "log"), (3, "groups/1-*/db"):
+            eventually(answers, 0)
+            with self.closed(n, pattern, 0o500):
+                eventually(answers, 6, timeout=20)
+
+    def test_a_member_stops_while_its_log_waits(self):
+        with self.closed(3, "groups/1-*/log", 0o500):
+            self.fill()
+            self.fill()
+            eventually(lambda: "cannot be written now" in self.cluster.said(3))
+            self.assertEqual(self.cluster.processes[3].stop(), 0)
+        self.cluster.start(3)
+
     def fill(self):
         """So that a VACUUM needs a temporary file."""
         for _ in range(12):

@@ -164,6 +164,29 @@ static void a_query_has_the_bytes_of_protobuf_c(void **state)
     dbr_buf_finish(&theirs);
 }
 
+static void a_write_tells_where_it_has_seen_its_namespace(void **state)
+{
+    (void)state;
+    const struct dbr_sql_transaction t = {.ns = "shop",
+                                          .statements = &(debros_statement){"SELECT 1"},
+                                          .n_statements = 1,
+                                          .seen = {1ULL << 40, 301}};
+    struct dbr_buf bytes = {0};
+    struct dbr_arena arena;
+    struct dbr_sql_frame read;
+    dbr_arena_init(&arena, 0);
+    dbr_sql_frame_exec(&bytes, 77, 5000, 1, &t);
+    DbrPb__Frame *f = dbr_pb__frame__unpack(NULL, bytes.len, bytes.data);
+    assert_true(f->exec->seen_index == t.seen.index && f->exec->seen_log == 301);
+    assert_int_equal(
+        dbr_sql_frame_decode(&read, &arena, dbr_bytes(bytes.data, bytes.len)), 0);
+    assert_int_equal(read.transaction.seen.index, t.seen.index);
+    assert_int_equal(read.transaction.seen.log, 301);
+    dbr_pb__frame__free_unpacked(f, NULL);
+    dbr_buf_finish(&bytes);
+    dbr_arena_finish(&arena);
+}
+
 static void a_request_has_the_bytes_of_protobuf_c(void **state)
 {
     (void)state;
@@ -183,7 +206,6 @@ static void a_request_has_the_bytes_of_protobuf_c(void **state)
                                     .age_ms = 70000,
                                     .knows_groups = true,
                                     .group = 300,
-                                    .seen = {1ULL << 40, 301},
                                     .lease = DBR_LEASE_ANNOUNCED,
                                     .scope = {1, 2, {3, 4, 5, UINT32_MAX}, 7},
                                     .caller = {{.len = 34}, DBR_CALLER_TENANT}};
@@ -209,8 +231,6 @@ static void a_request_has_the_bytes_of_protobuf_c(void **state)
     frame.caller_kind = t.caller.kind;
     frame.body_case = DBR_PB__FRAME__BODY_EXEC;
     frame.exec = dbr_sql_pb_transaction(&arena, &t);
-    frame.exec->seen_index = t.seen.index;
-    frame.exec->seen_log = t.seen.log;
     dbr_proto_pack(&frame.base, &theirs);
     for (int round = 0; round < 2; round++) { /* then with what was read from them */
         struct dbr_sql_frame read;
@@ -262,6 +282,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(transactions),
         cmocka_unit_test(a_query_has_the_bytes_of_protobuf_c),
+        cmocka_unit_test(a_write_tells_where_it_has_seen_its_namespace),
         cmocka_unit_test(a_request_has_the_bytes_of_protobuf_c),
         cmocka_unit_test(replies),
         cmocka_unit_test(what_is_no_message_at_all),

@@ -336,6 +336,9 @@ static int prepare(const struct dbr_talk *t, struct target *target,
     uint64_t n[2] = {0};
     bool is_missing = false;
     int err = look_at(t, target, &is_missing);
+    if (err == 0 && is_missing && target->seen.life != 0) {
+        return dbr_life_dropped(t);
+    }
     if (err == 0 && is_missing && partitions != 0) {
         target->seen.n_partitions = partitions;
         err = create_with_partitions(t, partitions);
@@ -346,7 +349,12 @@ static int prepare(const struct dbr_talk *t, struct target *target,
     if (err != 0) {
         return err;
     }
-    target->seen.life = dbr_life_ask(t);
+    uint64_t life = dbr_life_ask(t);
+    err = dbr_life_compare(t, target->seen.life, life);
+    if (err != 0) {
+        return err;
+    }
+    target->seen.life = life != 0 ? life : target->seen.life;
     err = dbr_talk_ask_two(
         t,
         "SELECT iif(count(*) > 0, 1, (" DBR_UNFINISHED_STREAMS_QUERY ")), "
@@ -482,6 +490,7 @@ int debros_backup_restore(debros_node *node, debros_backup *backup, debros_detai
                          .ns = ns,
                          .progress = &progress};
     struct dbr_unload *from = NULL;
+    struct target target = {.seen.life = dbr_life_ask(&t)}; /* the next step is long */
     int err = dbr_restore_open(&from, &t);
     if (err != 0) {
         return err;
@@ -491,7 +500,6 @@ int debros_backup_restore(debros_node *node, debros_backup *backup, debros_detai
     backup->bytes = progress.total;
     progress.bytes = 0;
     bool is_backup = dbr_unload_pages(from)->is_backup;
-    struct target target = {0};
     err = prepare(&t, &target, from);
     backup->numbers_may_fall = err == 0 && dbr_restore_numbers_may_fall(&t, from);
     err = err == 0 ? fill(&t, &target, from) : err;

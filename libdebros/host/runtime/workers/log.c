@@ -74,7 +74,9 @@ void dbr_worker_log_run(void *data, struct dbr_worker *worker, size_t thread, vo
 {
     struct dbr_replica_workers *replica = data;
     (void)thread;
-    if (atomic_load(&replica->log_status) == 0 && !atomic_load(&replica->is_closing)) {
+    /* At a stop, the batch before this one can have given up its wait. */
+    if (atomic_load(&replica->log_status) == 0 && !atomic_load(&replica->is_closing) &&
+        atomic_load(&replica->log_short_of) == 0) {
         (void)write_batch(replica, worker, jobs);
     }
 }

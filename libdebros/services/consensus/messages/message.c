@@ -131,6 +131,7 @@ static int encode_small(struct dbr_buf *out, DbrPb__RaftMessage *header,
         result.measured_index = m->append_result.room.index;
         result.full = m->append_result.room.is_full;
         result.lacks_log = m->append_result.room.lacks_log;
+        result.denied = m->append_result.room.is_denied;
         header->body_case = DBR_PB__RAFT_MESSAGE__BODY_APPEND_RESULT;
         header->append_result = &result;
     } else if (m->type == DBR_MESSAGE_TIMEOUT) {
@@ -331,7 +332,8 @@ static int decode_result(struct dbr_message *m, const DbrPb__RaftAppendResult *b
                                              .reserve_bytes = b->reserve_bytes,
                                              .index = b->measured_index,
                                              .is_full = b->full,
-                                             .lacks_log = b->lacks_log}};
+                                             .lacks_log = b->lacks_log,
+                                             .is_denied = b->denied}};
     uint64_t all = b->rejected | b->differs | b->last_index | b->free_bytes |
                    b->owed_bytes | b->returning_bytes | b->reserve_bytes |
                    b->needs_snapshot | b->refetches | b->lost;
